@@ -73,7 +73,7 @@ class BenchRoundsTest {
     }
 
     @Test
-    void saysWhatHasNoFigureBecauseTheMachineWasNeverQuiet() throws Exception {
+    void namesWorkloadsWithoutAnUndisturbedRound() throws Exception {
         othersS.addAll(List.of(9.0, 0.0, 9.0));
         run(1, 0);
         assertThat(ran).containsExactly("ours", "theirs", "theirs", "ours");

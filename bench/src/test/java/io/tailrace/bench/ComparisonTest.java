@@ -56,7 +56,7 @@ class ComparisonTest {
     }
 
     @Test
-    void reportsForWhatThreadsUsedTheirTime() {
+    void reportsCpuTimeByKindOfThread() {
         ThreadTimes before = new ThreadTimes(Map.of("jit", 1.0, "other", 2.0));
         ThreadTimes after = new ThreadTimes(Map.of("jit", 3.0, "other", 2.0, "syncs", 0.5));
         assertThat(after.since(before, 4, "cpu"))

@@ -219,7 +219,7 @@ class GroupScheduleTest {
             }
         }
 
-        /** Another member may have it once this one has finished what it has begun. */
+        /** Another member may have it once this one has finished its records in progress. */
         private void giveBack(int partition) {
             if (!isMoving[partition]) {
                 isMoving[partition] = true;

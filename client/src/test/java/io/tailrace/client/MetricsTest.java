@@ -10,7 +10,7 @@ import io.vertx.core.net.SocketAddress;
 import io.vertx.micrometer.MicrometerMetricsFactory;
 import org.junit.jupiter.api.Test;
 
-/** What Micrometer shows of requests to brokers. */
+/** Micrometer's meters for requests to brokers. */
 final class MetricsTest {
 
     @Test

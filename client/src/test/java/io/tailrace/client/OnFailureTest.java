@@ -42,7 +42,7 @@ class OnFailureTest {
     }
 
     @Test
-    void whatCannotGoWellIsNotTriedAgain() {
+    void doesNotRetryAPermanentFailure() {
         assertThat(retry(2, PAUSE).then(deadLetter("dead")).after(1, false))
                 .isEqualTo(new OnFailure.DeadLetter("dead"));
         assertThat(retry(2, PAUSE).after(1, false)).isEqualTo(new OnFailure.Stop());

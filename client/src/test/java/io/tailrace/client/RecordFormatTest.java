@@ -17,7 +17,7 @@ class RecordFormatTest {
     private static final String TOPIC = "orders";
 
     @Test
-    void readsWhatItHasWritten() {
+    void stringsAndJsonSurviveARoundTrip() {
         assertThat(strings().deserialize(TOPIC, strings().serialize(TOPIC, "größer €")))
                 .isEqualTo("größer €");
         JsonObject order = new JsonObject().put("id", 7).put("what", "größer €");
@@ -44,7 +44,7 @@ class RecordFormatTest {
     }
 
     @Test
-    void saysWhatItCannotRead() {
+    void reportsMalformedJson() {
         byte[] damaged = strings().serialize(TOPIC, "{\"id\": ");
         assertThatThrownBy(() -> json(JsonObject.class).deserialize(TOPIC, damaged))
                 .isInstanceOf(DecodeException.class)
@@ -53,7 +53,7 @@ class RecordFormatTest {
 
     /** As here. */
     @Test
-    void saysWhatIsMissingForClassesOfAProgram() {
+    void namesTheMissingDependencyForApplicationClasses() {
         assertThatThrownBy(() -> json(RecordFormatTest.class))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(

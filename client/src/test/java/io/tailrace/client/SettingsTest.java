@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client says of its settings before it connects. */
+/** The checks of a client's settings before it connects. */
 final class SettingsTest {
 
     @Test

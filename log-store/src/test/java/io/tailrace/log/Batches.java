@@ -16,7 +16,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Builds record batches for tests with what Kafka's own producer builds them with. */
+/** Builds record batches for tests with the classes that Kafka's own producer uses. */
 public final class Batches {
 
     public static final long TIMESTAMP = 1_700_000_000_000L;

@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-/** Checkpoints cost what changed, and no crash finds them telling anything old. */
+/** A checkpoint costs in proportion to the changes, and no crash leaves a stale one. */
 class CheckpointWriterTest {
 
     private static final Path ROOT = Path.of("/data");

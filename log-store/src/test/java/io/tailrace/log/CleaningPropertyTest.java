@@ -33,7 +33,7 @@ class CleaningPropertyTest {
     }
 
     @Test
-    void theRunsDoWhatTheyAreFor() {
+    void theSeedsCoverAcceptedRefusedAndInterruptedPasses() {
         int taken = 0;
         int refused = 0;
         int crashesInSwap = 0;

@@ -292,7 +292,7 @@ final class CleaningSimulation {
         dropPass();
     }
 
-    /** What a reader finds is a part of what was written, and means the same. */
+    /** Checks that a reader finds a subset of the written records, with the same meaning. */
     private void check() {
         TreeMap<Long, KeyValue> found = new TreeMap<>();
         long end = log().logEndOffset();

@@ -228,7 +228,7 @@ class DamagedTransactionIndexTest {
                 shard.close();
                 isCut = false;
             } catch (SimDisk.PowerCut cut) {
-                // The next start must rebuild what is missing.
+                // The next start must rebuild the missing entries.
             }
             disk = disk.afterCrash(new Random(step));
             reopen();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The log store deletes only what it has written, and never takes over a directory. */
+/** The log store deletes only its own files, and never takes over a directory. */
 @EnabledOnOs(OS.LINUX)
 class ForeignFilesTest {
 

@@ -83,7 +83,7 @@ class FullDiskTest {
         node.commit();
         boolean wasFull = node.disk.hasRefused();
         assertThat(node.log.offlineReason()).isEmpty();
-        if (change == Change.EXPIRE_ALL) { // retention deletes what it can, and the next pass deletes the rest
+        if (change == Change.EXPIRE_ALL) { // retention deletes some segments, and the next pass deletes the rest
             assertThat(node.log.logStartOffset()).isPositive();
             isDone = false;
         } else {

@@ -6,7 +6,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** What a record says, as text; a tombstone has no value. */
+/** The key and value of a record as text; a tombstone has no value. */
 public record KeyValue(@Nullable String key, @Nullable String value) {
 
     public static KeyValue of(Record record) {

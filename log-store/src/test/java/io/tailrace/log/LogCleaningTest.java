@@ -21,7 +21,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What may change a log while a pass works on a snapshot of it, and what becomes of the pass. */
+/** Changes to a log while a pass works on a snapshot of it, and their effect on the pass. */
 class LogCleaningTest {
 
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);
@@ -151,7 +151,7 @@ class LogCleaningTest {
     void aCutLowersHowFarTheLogIsClean() {
         takeIn(claim());
 
-        log.truncateTo(log.cleanedEndOffset() - 3); // between two batches: what was there is compacted away
+        log.truncateTo(log.cleanedEndOffset() - 3); // between two batches: the records there are compacted away
 
         assertThat(log.cleanedEndOffset()).isEqualTo(log.logEndOffset());
     }

@@ -54,7 +54,7 @@ class LogConfigTest {
         "flush.messages, 0",
         "min.insync.replicas, 0"
     })
-    void namesWhatIsWrong(String name, String value) {
+    void namesTheKeyAndValueOfAnInvalidSetting(String name, String value) {
         assertThatThrownBy(() -> LogConfig.from(Map.of(name, value)))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(name)

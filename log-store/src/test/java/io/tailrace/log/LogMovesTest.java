@@ -125,7 +125,7 @@ class LogMovesTest {
 
     /** There and back, with the power going at each operation of the disk in turn. */
     @Test
-    void noPowerCutLosesWhatWasPromised() {
+    void noPowerCutLosesDurableRecords() {
         boolean wasCut = true;
         for (int operation = 0; wasCut; operation++) {
             disk = new SimDisk();

@@ -17,7 +17,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-/** What is left of a log that was cut, after a stop of any kind. */
+/** The contents of a truncated log after a stop of any kind. */
 class LogTruncationTest {
 
     private static final TopicPartition T0 = new TopicPartition("t", 0);
@@ -92,7 +92,7 @@ class LogTruncationTest {
         assertThat(Logs.values(log, 9, 12, 1 << 20)).containsExactly("a3", "b3", "c3");
     }
 
-    /** Takes over what a leader of that epoch wrote. */
+    /** Replicates the records that a leader of that epoch wrote. */
     private void copy(int epoch, int to) {
         for (long offset = log.logEndOffset(); offset < to; offset++) {
             log.append(

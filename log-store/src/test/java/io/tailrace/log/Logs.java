@@ -15,7 +15,7 @@ import java.util.Map;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 
-/** What tests do with logs. */
+/** Operations on logs that many tests share. */
 public final class Logs {
 
     /** Segments of a thousand bytes, an index entry every hundred. */

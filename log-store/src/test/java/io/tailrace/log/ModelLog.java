@@ -10,8 +10,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 
 /**
- * What one partition has to hold: a plain list. Before a cut is certain to be on disk, a crash may bring back what it took, so
- * earlier versions are remembered until a sync has covered the cut.
+ * The expected contents of one partition: a plain list. Before a cut is certain to be on disk, a crash may bring back the
+ * removed records, so earlier versions are remembered until a sync has covered the cut.
  */
 final class ModelLog {
 
@@ -112,8 +112,8 @@ final class ModelLog {
     }
 
     /**
-     * The log was recovered and holds these values from {@code from} on. What recovery cut off may come back, too, until the cut
-     * is synced.
+     * The log was recovered and holds these values from {@code from} on. Records that recovery cut off may come back, too, until
+     * the cut is synced.
      */
     void becomes(long from, List<String> found) {
         List<String> now = new ArrayList<>();

@@ -123,7 +123,7 @@ class RecreatedLogTest {
     }
 
     @Test
-    void isNotTakenForDamagedByWhatTheCheckpointSaysOfTheOldOne() {
+    void isNotReportedAsDamagedBecauseOfTheOldLogsCheckpoint() {
         ShardLog shard = openWithJournal();
         PartitionLog old = shard.partition(T0).orElseThrow();
         for (int i = 0; i < 50; i++) {
@@ -212,7 +212,7 @@ class RecreatedLogTest {
         }
     }
 
-    /** What the log holds after the process was killed. */
+    /** Returns the values in the log after the process was killed. */
     private List<String> afterKill() {
         PartitionLog log = open().partition(T0).orElseThrow();
         return values(log, log.logStartOffset(), log.logEndOffset(), 1000);

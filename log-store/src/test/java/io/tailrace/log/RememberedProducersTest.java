@@ -92,7 +92,7 @@ class RememberedProducersTest {
     }
 
     @Test
-    void aLogThatBeganLaterKnowsNothingOfWhatWasBefore() {
+    void aLogThatBeganLaterAssumesThatAnyProducerMayBeForgotten() {
         log.truncateFullyAndStartAt(450);
         commit(shard);
         assertThat(log.producers().forgottenUpTo()).isEqualTo(ProducerStates.ANY_FORGOTTEN);

@@ -86,7 +86,7 @@ class RetentionTest {
     }
 
     @Test
-    void aTieredLogKeepsWhatIsNotUploadedAndWhatAProducerMayRetry() {
+    void aTieredLogKeepsSegmentsUntilTheyAreUploadedAndBeyondRetries() {
         PartitionLog log = log("retention.bytes", "0", TopicSettings.INTERNAL_SEGMENT_BYTES, "100");
         write(log, 0);
         var retriable = Batches.idempotent(7, 0, 0, Batches.record(0, "k", "v"));
@@ -113,7 +113,7 @@ class RetentionTest {
     }
 
     @Test
-    void aRestartRemovesWhatWasDeletedBefore() {
+    void aRestartRemovesTheFilesOfDeletedSegments() {
         PartitionLog log = log("retention.ms", "-1", TopicSettings.INTERNAL_SEGMENT_BYTES, "250");
         for (int i = 0; i < 10; i++) {
             write(log, i);

@@ -24,7 +24,7 @@ class ShardLogPropertyTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void holdsWhatItPromisedAndNothingElse(long seed) {
+    void keepsAllDurableRecordsAndInventsNone(long seed) {
         ShardSimulation simulation = new ShardSimulation(seed);
         for (int step = 0; step < STEPS; step++) {
             simulation.step();

@@ -53,7 +53,7 @@ class ShardLogTest {
     }
 
     @Test
-    void readsBackWhatWasAppendedAcrossSegmentsAndRestarts() {
+    void readsAppendedRecordsAcrossSegmentsAndRestarts() {
         ShardLog shard = open();
         PartitionLog log = shard.create(T0, ID, SMALL, 0);
         List<String> written = new ArrayList<>();
@@ -99,7 +99,7 @@ class ShardLogTest {
     }
 
     @Test
-    void knowsAfterACrashWhatWasAbortedInTheTurnThatEndedItsSegment() {
+    void recoversAnAbortFromTheTurnThatEndedItsSegment() {
         ShardLog shard = open();
         PartitionLog log = shard.create(T0, ID, SMALL, 0);
         ByteBuffer marker = Batches.marker(7, 0, true, 1);
@@ -122,7 +122,7 @@ class ShardLogTest {
 
     /** The producer snapshot of a new segment lies behind that segment's first batches. */
     @Test
-    void knowsAfterACrashWhatWasAbortedInTheTurnThatBeganItsSegment() {
+    void recoversAnAbortFromTheTurnThatBeganItsSegment() {
         ShardLog shard = open();
         PartitionLog log = shard.create(T0, ID, SMALL, 0);
         ByteBuffer marker = Batches.marker(7, 0, true, 1);

@@ -62,7 +62,7 @@ final class ShardSimulation {
         out = shard.endTurn(nowMs).ticket();
     }
 
-    /** The process dies: what it had written is there, synced or not, until the power goes. */
+    /** The process dies: its writes remain, synced or not, until the power fails. */
     private void kill() {
         note("kill");
         models.forEach((p, model) -> {
@@ -200,7 +200,7 @@ final class ShardSimulation {
         }
         if (models.keySet().stream().anyMatch(p -> !find(p).isOnline())) {
             note("offline");
-            crash(); // what a broker does whose only directory is gone
+            crash(); // as a broker does whose only directory is gone
         }
     }
 
@@ -262,7 +262,7 @@ final class ShardSimulation {
         note("background done");
     }
 
-    /** Some of what it takes to have a log in the other directory. */
+    /** Performs part of a log's move to the other directory. */
     private void move() {
         for (int steps = random.nextInt(10); steps >= 0; steps--) {
             shard.moves()
@@ -460,7 +460,7 @@ final class ShardSimulation {
         List.copyOf(unused).forEach(this::settle);
     }
 
-    /** The first use of a log since a crash: it shows what that left. */
+    /** The first use of a log since a crash: it reveals which records survived. */
     private void settle(int p) {
         if (unused.remove(p)) {
             note("first use of " + p);
@@ -500,7 +500,7 @@ final class ShardSimulation {
                 assertThat(known == null ? 0 : known.promised)
                         .as("%d is gone: nothing above its start was promised", p)
                         .isLessThanOrEqualTo(known == null ? 0 : known.start);
-                boolean again = known != null && random.nextBoolean(); // what journals have of it must not come back
+                boolean again = known != null && random.nextBoolean(); // its records in the journals must not come back
                 models.put(p, new ModelLog(again ? known.topicId : new Uuid(7, nextId++)));
                 unused.remove(p);
                 opened.create(partition, models.get(p).topicId, Logs.SMALL, nowMs);

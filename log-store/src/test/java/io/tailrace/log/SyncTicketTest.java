@@ -224,7 +224,7 @@ class SyncTicketTest {
     }
 
     @Test
-    void aStartAfterACrashSyncsWhatTheJournalHadForAllLogsTogether() {
+    void aStartAfterACrashSyncsTheReplayedSegmentsOfAllLogsTogether() {
         writeToAll(); // makes the journal wanted
         Logs.sync(shard, shard.backgroundTicket());
         disk = disk.afterCrash(new Random(2));

@@ -45,7 +45,7 @@ class TailReadsTest {
         assertThat(disk.reads() - before).isEqualTo(100L * LOGS);
     }
 
-    /** Records that are not committed yet are behind the end of what a consumer gets. */
+    /** Records that are not committed yet are beyond the end of a consumer's read. */
     @Test
     void aReadUpToTheHighWatermarkReadsOneHeader() {
         long before = disk.reads();

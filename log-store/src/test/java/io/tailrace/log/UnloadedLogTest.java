@@ -150,7 +150,7 @@ class UnloadedLogTest {
     }
 
     @Test
-    void whatOnlyTheJournalHasIsDurableStill() {
+    void recordsThatOnlyTheJournalHasStayDurable() {
         shard.close();
         shard = open(new JournalPolicy(4000, 500, 900, 1));
         log = shard.partition(T0).orElseThrow();
@@ -203,7 +203,7 @@ class UnloadedLogTest {
     }
 
     @Test
-    void aCleanStopKeepsWhatItKnowsOfProducers() {
+    void aCleanStopKeepsItsProducerStates() {
         write(0, 2);
         commit(shard);
         rest();

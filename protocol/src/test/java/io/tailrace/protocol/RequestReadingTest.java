@@ -26,7 +26,7 @@ final class RequestReadingTest {
 
     @ParameterizedTest
     @MethodSource("io.tailrace.protocol.SampleFrames#captured")
-    void readsWhatRealClientsSendAndWritesTheSameBytes(SampleFrames.Captured captured) {
+    void readsRequestsOfRealClientsAndWritesTheSameBytes(SampleFrames.Captured captured) {
         GuardedReader reader = new GuardedReader(ByteBuffer.wrap(captured.frame()), READS);
 
         RequestHead head = RequestHead.read(reader);
@@ -83,7 +83,7 @@ final class RequestReadingTest {
         assertThat(read).hasSizeGreaterThan(200);
     }
 
-    /** Where kafka-clients also checks what a message means, its defaults mean nothing. */
+    /** Where kafka-clients also validates a message, its default values are invalid. */
     private static ApiMessage valid(ApiMessage message) {
         if (message instanceof DescribeAclsRequestData acls) {
             acls.setResourceTypeFilter(ResourceType.TOPIC.code())

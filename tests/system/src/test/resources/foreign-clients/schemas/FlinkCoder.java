@@ -16,7 +16,10 @@ import org.apache.flink.avro.shaded.org.apache.avro.io.DecoderFactory;
 import org.apache.flink.avro.shaded.org.apache.avro.io.EncoderFactory;
 import org.apache.flink.formats.avro.registry.confluent.ConfluentSchemaRegistryCoder;
 
-/** Flink's Avro coder, with Confluent's Java client inside. {@code write URL} prints a record; {@code read URL FILE} prints what is in those of a file. */
+/**
+ * Flink's Avro coder, with Confluent's Java client inside. {@code write URL} prints a record; {@code read URL FILE} prints the values of the records
+ * in a file.
+ */
 public class FlinkCoder {
 
     public static void main(String[] args) throws Exception {

@@ -26,7 +26,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The table of APIs in the documentation matches what a running node advertises. */
+/** The table of APIs in the documentation matches the APIs that a running node advertises. */
 final class ApiTableTest {
 
     /** Length, key 18, version 0, correlation id 1, no client id. */
@@ -36,7 +36,7 @@ final class ApiTableTest {
     Path dir;
 
     @Test
-    void documentationListsWhatANodeAdvertises() throws Exception {
+    void documentationListsTheApisThatANodeAdvertises() throws Exception {
         Broker broker = Broker.start(
                         BrokerConfig.of(Map.of("listeners", "PLAINTEXT://127.0.0.1:0", "log.dirs", dir.toString())))
                 .toCompletionStage()

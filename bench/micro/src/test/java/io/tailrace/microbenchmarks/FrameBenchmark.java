@@ -23,7 +23,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** A produce request of 12 partitions with 1 KiB each: cut out of what the socket brought, and read. */
+/** A produce request of 12 partitions with 1 KiB each: cut out of the socket's bytes, and read. */
 @State(Scope.Thread)
 public class FrameBenchmark {
 

@@ -21,7 +21,7 @@ class CoreSplitTest {
     }
 
     @Test
-    void givesTheBrokersWhatWasAskedFor() {
+    void givesTheBrokersTheRequestedCores() {
         assertThat(CoreSplit.of("1,4-5", FOUR).load()).isEqualTo("0");
         assertThatThrownBy(() -> CoreSplit.of("0,1,4,5", FOUR)).hasMessageContaining("the load needs one too");
         assertThatThrownBy(() -> CoreSplit.of("7", FOUR)).hasMessageContaining("there are 0,1,4,5");

@@ -51,7 +51,7 @@ class MomentTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "soon", "10x", "2026-13-01", "2026-12-20 25:00", "2026-12-20T", "-5m"})
-    void whatIsNoDateIsNamed(String written) {
+    void rejectsAndQuotesAnInvalidDate(String written) {
         assertThatThrownBy(() -> Moment.parse(written, NOW))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("'");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Short texts that people type, and what commands answer. */
+/** Short texts that people type, and the output of commands. */
 class ValuesTest {
 
     @ParameterizedTest
@@ -41,7 +41,7 @@ class ValuesTest {
     }
 
     @Test
-    void escapesStandForWhatNoShellTypes() {
+    void escapesStandForControlCharacters() {
         assertThat(Escapes.read("\\t")).isEqualTo(new byte[] {'\t'});
         assertThat(Escapes.read("\\x1f\\0\\\\t")).isEqualTo(new byte[] {0x1f, 0, '\\', 't'});
         assertThat(Escapes.read("\u20ac\\q")).isEqualTo("\u20ac\\q".getBytes(UTF_8));

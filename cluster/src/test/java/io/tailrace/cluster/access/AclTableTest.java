@@ -38,7 +38,7 @@ class AclTableTest {
     }
 
     @Test
-    void allowsWhatARuleSaysAndNothingElse() {
+    void allowsOnlyThePrincipalOperationAndResourceOfARule() {
         Acl read = allow(PatternType.LITERAL, "a", AclOperation.READ);
         assertThat(decide(AclOperation.READ, "a", read)).isEqualTo(Verdict.ALLOWED);
         assertThat(decide(AclOperation.WRITE, "a", read)).isEqualTo(Verdict.NOT_ALLOWED);

@@ -28,7 +28,7 @@ class QuotaRulesTest {
     }
 
     @Test
-    void whatSaysMoreAboutTheClientCounts() {
+    void theMostSpecificQuotaApplies() {
         assertThat(QuotaRules.limit(quotas, "alice", "app", KEY)).isEmpty();
         set(null, "", 1);
         assertThat(limit()).isEqualTo(new Limit(payer(null, "app"), 1));

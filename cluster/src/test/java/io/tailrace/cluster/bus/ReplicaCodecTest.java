@@ -69,7 +69,7 @@ class ReplicaCodecTest {
 
     /** A leader of a release without sessions reads no further than to the end of the parts. */
     @Test
-    void aSessionBeginsWithWhatOlderNodesReadAsAWholeList() {
+    void olderNodesReadTheFirstFetchOfASessionAsAFullFetch() {
         List<ReplicaMessage.Part> parts = List.of(part(0, 0, 0, -1, 3), part(5, 9, 1L << 50, 8, 70));
         ReplicaMessage.Fetch first = new ReplicaMessage.Fetch(7, 3, 500, 9, new FetchNumber(1L << 40, 0), parts);
         ReplicaMessage.Fetch whole =
@@ -86,7 +86,7 @@ class ReplicaCodecTest {
     }
 
     @Test
-    void readsBackWhatItWrote() {
+    void messagesSurviveARoundTrip() {
         for (ReplicaMessage message : MESSAGES) {
             ByteBuffer bytes = ReplicaCodec.encode(message);
 

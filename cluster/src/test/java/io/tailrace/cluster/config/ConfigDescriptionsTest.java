@@ -120,7 +120,7 @@ class ConfigDescriptionsTest {
     }
 
     @Test
-    void theClusterWideDefaultsAreOnlyWhatWasSet() {
+    void theClusterWideDefaultsListOnlyConfiguredKeys() {
         assertThat(ConfigDescriptions.brokerDefaults(NODE))
                 .extracting(ConfigDescriptionsTest::print)
                 .containsExactly(

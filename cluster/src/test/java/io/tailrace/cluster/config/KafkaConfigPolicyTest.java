@@ -81,7 +81,7 @@ class KafkaConfigPolicyTest {
                 .check(ConfigTarget.topic("t"), overrides);
     }
 
-    /** The names come from Kafka's own classes, so that a newer version shows what is missing. */
+    /** The names come from Kafka's own classes, so that a newer version reveals missing settings. */
     @Test
     void hasTheSettingsOfTopicsAndGroupsThatKafkaHas() throws Exception {
         List<String> ofTopics = new ArrayList<>(List.of(
@@ -107,7 +107,7 @@ class KafkaConfigPolicyTest {
     }
 
     @Test
-    void checksWhatUsersSetForTheController() {
+    void validatesTheSettingsThatTheControllerReads() {
         for (String good : List.of("3", "auto", "auto:3")) {
             assertThat(policy.check(ConfigTarget.topic("t"), Map.of("replication.factor", good)))
                     .isEqualTo(Outcome.ok());
@@ -178,7 +178,7 @@ class KafkaConfigPolicyTest {
     }
 
     @Test
-    void refusesForAllNodesWhatIsForOneAndForTheNodeWhatIsForAListener() {
+    void refusesNodeAndListenerSettingsAtTheWrongScope() {
         assertThat(policy.check(ConfigTarget.brokerDefaults(), Map.of("sasl.kerberos.service.name", "kafka"))
                         .error())
                 .isEqualTo(Errors.INVALID_REQUEST);
@@ -194,7 +194,7 @@ class KafkaConfigPolicyTest {
     }
 
     @Test
-    void takesWhatKafkaTakes() {
+    void acceptsTheTopicValuesThatKafkaAccepts() {
         for (var good : Map.of(
                         "retention.ms", "-1",
                         "segment.ms", " 100000 ",
@@ -240,7 +240,7 @@ class KafkaConfigPolicyTest {
     }
 
     @Test
-    void checksWhatOnlyKafkaHasAndTakesIt() {
+    void validatesAndAcceptsSettingsThatOnlyKafkaUses() {
         for (var bad : Map.of(
                         "num.io.threads",
                         "Invalid value 0 for configuration num.io.threads: Value must be at least 1",

@@ -79,7 +79,7 @@ class TopicConfigsTest {
     }
 
     @Test
-    void aLogFollowsWhatIsSetAtRunTimeBeforeThePropertiesFile() {
+    void dynamicSettingsOfALogOverrideThePropertiesFile() {
         ConfigLayers layers = new ConfigLayers(
                 BROKER,
                 Map.of("log.retention.ms", "1"),

@@ -84,7 +84,7 @@ class ConfigAlterationsTest {
     }
 
     @Test
-    void refusesToAppendToWhatIsNoList() {
+    void refusesToAppendToASettingThatIsNotAList() {
         assertThat(alter(TOPIC, change(APPEND, "number", "1"))).isEqualTo(Errors.INVALID_CONFIG);
     }
 
@@ -96,7 +96,7 @@ class ConfigAlterationsTest {
     }
 
     @Test
-    void replacesWhatTheOldRequestDoesNotName() {
+    void theLegacyRequestRemovesKeysThatItDoesNotName() {
         alter(TOPIC, change(SET, "number", "1"), change(SET, "list", "x"));
         harness.ask(new AlterConfigs(
                 List.of(new ConfigAlteration(TOPIC, List.of(change(SET, "number", "2")))), true, false));
@@ -104,7 +104,7 @@ class ConfigAlterationsTest {
     }
 
     @Test
-    void keepsWhatTheControllerHasSet() {
+    void theLegacyRequestKeepsKeysThatTheControllerSet() {
         alter(TOPIC, change(SET, "number", "1"), change(SET, "replication.factor", "auto:3"));
         harness.ask(new AlterConfigs(
                 List.of(new ConfigAlteration(TOPIC, List.of(change(SET, "number", "2")))), true, false));

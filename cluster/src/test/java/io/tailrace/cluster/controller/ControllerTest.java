@@ -25,7 +25,7 @@ import java.util.Objects;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** The order of decisions, log and answers; what is decided is tested kind by kind elsewhere. */
+/** The order of decisions, log and answers; the decisions themselves are tested kind by kind elsewhere. */
 class ControllerTest {
 
     private final ControllerHarness harness = ControllerHarness.leading();
@@ -65,7 +65,7 @@ class ControllerTest {
     }
 
     @Test
-    void checksARequestAgainstWhatIsDecidedAndNotYetCommitted() {
+    void checksARequestAgainstUncommittedDecisions() {
         long first = harness.submit(create(topic("t", 1, 1)));
         long second = harness.submit(create(topic("t", 1, 1)));
         assertThat(harness.replies).doesNotContainKeys(first, second);
@@ -76,7 +76,7 @@ class ControllerTest {
     }
 
     @Test
-    void holdsARefusalUntilWhatItRestsOnIsCommitted() {
+    void holdsARefusalUntilTheDecisionBehindItIsCommitted() {
         harness.submit(create(topic("t", 1, 1)));
         long refused = harness.submit(create(topic("t", 1, 1)));
         assertThat(harness.replies).doesNotContainKey(refused);
@@ -108,7 +108,7 @@ class ControllerTest {
     }
 
     @Test
-    void forgetsWhatItDecidedWhenItLosesTheLog() {
+    void forgetsUncommittedDecisionsWhenItLosesLeadership() {
         harness.submit(create(topic("a.b", 1, 1)));
         harness.loseUnderWay();
         harness.step(new LeadershipChanged(2, 2));
@@ -155,7 +155,7 @@ class ControllerTest {
     }
 
     @Test
-    void appliesWhatAnotherLeaderWrote() {
+    void appliesRecordsThatAnotherLeaderWrote() {
         ControllerHarness follower = new ControllerHarness(ControllerHarness.config(), ConfigPolicy.permissive());
         harness.created("t", 2, 1);
         for (int i = 0; i < harness.log.size(); i++) {

@@ -324,7 +324,7 @@ class NodeDecisionsTest {
     }
 
     @Test
-    void movesFeatureLevelsWithinWhatIsSupported() {
+    void movesFeatureLevelsOnlyWithinTheSupportedRange() {
         assertThat(update("metadata.version", 28, Downgrade.NOT_ALLOWED)
                         .outcome()
                         .error())
@@ -348,7 +348,7 @@ class NodeDecisionsTest {
     @Test
     void raisesALevelOnlyWhenEveryNodeKnowsIt() {
         assertThat(level()).isEqualTo((short) 2);
-        harness.withNodes("a"); // node 2 is of a release that does not say what it knows
+        harness.withNodes("a"); // node 2 is of a release that does not report its features
         assertThat(level()).as("what that node tells clients has to be true").isNull();
         var refused = update("transaction.version", 2, Downgrade.NOT_ALLOWED).outcome();
         assertThat(refused.error()).isEqualTo(Errors.INVALID_UPDATE_VERSION);

@@ -128,7 +128,7 @@ class ReassignmentTest {
         assertIsOver();
     }
 
-    /** Kafka would take node 1 out at once, and leave what was committed to node 2 alone. */
+    /** Kafka would take node 1 out at once, and leave the committed records to node 2 alone. */
     @Test
     void aCancelKeepsNewInSyncReplicasUntilTheOriginalOnesAreInSync() {
         harness.place(2, 2, 3);

@@ -27,7 +27,7 @@ class ReplicaIndexTest {
 
     /** Topics come, grow, move, go, and come again under names that were there; now and then an image is left out, or an older one is shown. */
     @Test
-    void findsWhatALookAtAllTopicsFinds() {
+    void agreesWithAScanOfAllTopics() {
         ReplicaIndex index = new ReplicaIndex();
         ClusterImage image = ClusterImage.empty("c");
         ClusterImage older = image;

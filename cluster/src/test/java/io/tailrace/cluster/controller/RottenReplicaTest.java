@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A replica that is to be copied anew while its node lives on: what it fetched before must not count after. */
+/** A replica that is to be copied anew while its node lives on: its earlier fetches must not count afterwards. */
 class RottenReplicaTest {
 
     private final ControllerHarness harness = ControllerHarness.leadingThree();

@@ -70,7 +70,7 @@ public abstract class CoordinatorHarness<Q, A, F> {
         return over(log, nowMs + aheadMs);
     }
 
-    // What a test does.
+    // Actions for tests.
 
     public long send(Q request) {
         long mine = ++ticket;
@@ -93,7 +93,7 @@ public abstract class CoordinatorHarness<Q, A, F> {
     }
 
     /** The answer to a request that was sent, once; empty while there is none. */
-    @SuppressWarnings("unchecked") // what is no refusal is an answer
+    @SuppressWarnings("unchecked") // any reply but a refusal is an answer
     public Optional<A> poll(long of) {
         Object answer = answers.remove(of);
         if (answer instanceof Errors refused) {

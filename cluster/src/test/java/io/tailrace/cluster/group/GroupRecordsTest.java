@@ -75,7 +75,7 @@ final class GroupRecordsTest {
     }
 
     @Test
-    void leavesAloneWhatALaterReleaseWrote() {
+    void skipsRecordsOfALaterRelease() {
         assertThat(codec.decode(ByteBuffer.wrap(new byte[] {0x7f, 0, 1, 2}), null))
                 .isEmpty();
         EncodedRecord known = codec.encode(CoordinatorRecord.tombstone(new GroupMetadataKey().setGroup("g")));

@@ -59,7 +59,7 @@ final class OffsetsTest {
     }
 
     @Test
-    void whatIsDecidedDuringAnAppendGoesOutTogether() {
+    void commitsDuringAnAppendAreWrittenTogether() {
         harness.holdWrites(true);
         for (int i = 0; i < 10; i++) {
             harness.send(request(i, "", -1, Batch.NO_PRODUCER_ID));
@@ -144,7 +144,7 @@ final class OffsetsTest {
     }
 
     @Test
-    void whatIsRefusedByTheLogStagesNothingAndEndsNothing() {
+    void aRefusedAppendNeitherStagesOffsetsNorEndsATransaction() {
         assertThat(harness.askInVain(request(9, "", -1, 77), Errors.NOT_ENOUGH_REPLICAS))
                 .isNotEqualTo(Errors.NONE);
         assertThat(stability(harness)).isEqualTo(Errors.NONE);
@@ -179,7 +179,7 @@ final class OffsetsTest {
     }
 
     @Test
-    void aDeletionReachesWhatAllTransactionsHaveStagedThere() {
+    void aDeletionRemovesThePartitionsStagedOffsetsFromAllTransactions() {
         TopicPartition other = new TopicPartition("t", 4);
         harness.ask(request(8, "", -1, 77), Committed.class);
         harness.ask(request(9, "", -1, 78), Committed.class);

@@ -27,13 +27,13 @@ import org.apache.kafka.common.protocol.Message;
 
 /**
  * A document in {@code docs} with every state of a kind of group against every event: the answer, and the state afterwards if it is another.
- * {@code -Dtailrace.regenerate=true} writes it, and else it must say what the machine does.
+ * {@code -Dtailrace.regenerate=true} writes it, and else it must match the machine's behaviour.
  *
  * @param <S> a group and its members
  */
 public final class StateTable<S extends StateTable.Scene> {
 
-    /** What a state is made of, and looked at through. */
+    /** Builds a state and inspects it. */
     public interface Scene {
 
         GroupHarness harness();

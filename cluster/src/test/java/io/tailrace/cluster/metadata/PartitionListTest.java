@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 
 class PartitionListTest {
 
-    /** Lists of up to three chunks and a half, changed and grown; each version stays what it was. */
+    /** Lists of up to three chunks and a half, changed and grown; each version stays unchanged. */
     @Test
-    void behavesAsAnArrayListAndReportsWhatDiffers() {
+    void behavesAsAnArrayListAndReportsChangedElements() {
         Random random = new Random(5);
         List<PartitionImage> model = new ArrayList<>();
         List<PartitionImage> list = List.of();

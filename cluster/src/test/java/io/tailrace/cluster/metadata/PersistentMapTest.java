@@ -75,7 +75,7 @@ class PersistentMapTest {
     }
 
     @Test
-    void reportsWhatDiffersFromAnyOlderVersion() {
+    void reportsChangesSinceAnyOlderVersion() {
         for (int hashes : new int[] {1, 3, 40, 1 << 20}) {
             Random random = new Random(hashes);
             List<PersistentMap<Key, Integer>> versions = new ArrayList<>();

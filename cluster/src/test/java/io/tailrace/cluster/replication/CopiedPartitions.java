@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Partitions that node 1 leads and other nodes copy, with the machines of all of them: in sessions, or by naming every partition in every fetch. Fetches
- * take no time. What the machines do is noted, so that both ways can be compared.
+ * Partitions that node 1 leads and other nodes copy, with the machines of all of them: in sessions, or by naming every partition in every fetch.
+ * Fetches take no time. The machines' effects are recorded, so that both ways can be compared.
  */
 final class CopiedPartitions {
 
@@ -18,7 +18,7 @@ final class CopiedPartitions {
     private static final int LEADER = 1;
     private static final short ALL = -1;
 
-    /** What a message does on its way. */
+    /** The fate of a message in the network. */
     enum Fate {
         ARRIVES,
         REQUEST_LOST,
@@ -82,7 +82,7 @@ final class CopiedPartitions {
         return replicas;
     }
 
-    /** What has happened since the last call. */
+    /** Returns the events since the last call. */
     List<String> trace() {
         List<String> taken = List.copyOf(trace);
         trace.clear();

@@ -15,7 +15,7 @@ class CopySessionTest {
     private static final long SEEDS = Long.getLong("tailrace.seeds", 200);
     private static final int STEPS = 300;
 
-    /** Whatever happens and gets lost: what leaders and followers do, and when, is the same as if every fetch named every partition. */
+    /** Whatever happens and gets lost: leaders and followers take the same actions at the same times as if every fetch named every partition. */
     @Test
     void copiesAsIfEveryFetchNamedEveryPartition() {
         Long one = Long.getLong("tailrace.seed");
@@ -82,7 +82,7 @@ class CopySessionTest {
     }
 
     @Test
-    void sendsOnlyWhatChanged() {
+    void sendsOnlyChangedPartitions() {
         CopiedPartitions cluster = new CopiedPartitions(true, 1_000, List.of(2));
         cluster.fetch(2, Fate.ARRIVES);
         assertThat(cluster.told()).isEqualTo(1_000);

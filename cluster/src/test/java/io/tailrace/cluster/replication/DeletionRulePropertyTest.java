@@ -128,7 +128,7 @@ class DeletionRulePropertyTest {
             }
         }
 
-        /** What the replica believes about its retention, its holes and its leader is arbitrary. */
+        /** The replica's view of its retention, its holes and its leader is arbitrary. */
         private void deleteLocalCopy() {
             long committed = anyOffset();
             LocalCopy rule = new LocalCopy(

@@ -41,7 +41,7 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void asksForWhatComesAfterItsDisk() {
+    void fetchesFromTheEndOfItsLog() {
         log.has(4, 0, 10);
         follow();
 
@@ -333,7 +333,7 @@ class FollowerReplicaTest {
         return follower.step(event, nowMs);
     }
 
-    /** What it got last is not on disk yet. */
+    /** A log whose latest append is not on disk yet. */
     private static final class SyncingLog extends OffsetsLog {
         private long durable;
 

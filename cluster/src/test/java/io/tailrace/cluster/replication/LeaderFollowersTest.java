@@ -33,7 +33,7 @@ class LeaderFollowersTest {
     private long logEnd;
 
     @Test
-    void commitsWhatEveryInSyncReplicaHasOnDisk() {
+    void commitsRecordsThatEveryInSyncReplicaHasOnDisk() {
         elect(0, List.of(1, 2, 3), 0);
         step(new Staged<>("a", ALL, 3));
         append(3);
@@ -119,7 +119,7 @@ class LeaderFollowersTest {
     }
 
     @Test
-    void keepsWhatAnEarlierFetchSaidWhenTheNetworkBringsItLate() {
+    void aDelayedFetchDoesNotMoveAFollowerBack() {
         elect(0, List.of(1, 2), 0);
         append(9);
         fetch(2, 9);
@@ -154,7 +154,7 @@ class LeaderFollowersTest {
     }
 
     @Test
-    void forgetsWhatAnEarlierStartOfANodeHad() {
+    void forgetsThePositionOfANodesEarlierIncarnation() {
         elect(0, List.of(1, 2), 0);
         append(9);
         fetch(2, 9);
@@ -166,9 +166,9 @@ class LeaderFollowersTest {
         assertThat(leader.highWatermark()).isEqualTo(9);
     }
 
-    /** What was rotten there is copied anew by the same start of the node, and the leader stays: in another epoch. */
+    /** The same incarnation of the node copies its corrupt log again, from the same leader in a new epoch. */
     @Test
-    void forgetsWhatANodeHadInTheEpochBefore() {
+    void forgetsAFollowersPositionFromThePreviousEpoch() {
         elect(0, List.of(1, 2), 0);
         append(9);
         fetch(2, 9);
@@ -184,7 +184,7 @@ class LeaderFollowersTest {
     }
 
     @Test
-    void knowsWhatEveryReplicaThatLivesHasDeleted() { // KIP-107
+    void theLowWatermarkIsTheLowestLogStartOfTheLiveReplicas() { // KIP-107
         elect(0, List.of(1, 2), 10);
         assertThat(leader.lowWatermark(7)).isEqualTo(-1);
         fetchDeleted(2, 10, 7);

@@ -62,7 +62,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void acknowledgesOnlyWhatIsDurable() {
+    void acknowledgesOnlyDurableRecords() {
         elect(0, ALONE, 1, 0);
         assertThat(step(new Staged<>("a", ALL, 3))).isEmpty();
         assertThat(step(new Staged<>("b", ONE, 5))).isEmpty();
@@ -80,14 +80,14 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void acknowledgesADuplicateOfWhatIsDurableAtOnce() {
+    void acknowledgesADuplicateOfADurableBatchAtOnce() {
         elect(0, ALONE, 1, 10);
 
         assertThat(step(new Staged<>("again", ALL, 7))).containsExactly(new Acknowledge<>("again"));
     }
 
     @Test
-    void servesADuplicateOfWhatStillWaitsTogetherWithIt() {
+    void acknowledgesADuplicateWithItsPendingOriginal() {
         elect(0, ALONE, 1, 0);
         step(new Staged<>("first", ALL, 3));
         step(new Staged<>("second", ALL, 6));
@@ -151,7 +151,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void voidsOnlyWhatAFailedWriteLost() {
+    void refusesOnlyTheBatchesThatAFailedWriteLost() {
         elect(0, ALONE, 1, 0);
         step(new Staged<>("written", ALL, 3));
         step(new Staged<>("lost", ALL, 6));

@@ -51,7 +51,7 @@ class ReplicaRolesTest {
     private static final TopicIdPartition NEXT_T = new TopicIdPartition(new Uuid(Long.MAX_VALUE, 2), NAME);
     private static final List<Integer> ALL = List.of(1, 2, 3);
 
-    /** What is on the disk of node 1. */
+    /** The logs on the disk of node 1. */
     private final Map<TopicPartition, Uuid> stored = new LinkedHashMap<>();
 
     private final Set<TopicIdPartition> corrupt = new HashSet<>();
@@ -80,13 +80,13 @@ class ReplicaRolesTest {
     // ---- opening
 
     @Test
-    void opensAtOnceWhatItIsToFollow() {
+    void opensAFollowersLogAtOnce() {
         assertThat(image(partition(2, 0, ALL))).containsExactly(open(false), new Follow(T, 2, 0));
         assertThat(stored).containsEntry(NAME, T.topicId());
     }
 
     @Test
-    void opensWhatItLeadsWhenItIsToBeWritten() {
+    void opensALeadersLogAtTheFirstWrite() {
         assertThat(image(partition(1, 0, ALL))).isEmpty();
 
         assertThat(step(new Wanted(T, true))).containsExactly(open(false), new Lead(T, replicas(0, 0, ALL)));
@@ -106,7 +106,7 @@ class ReplicaRolesTest {
 
     /** Its log may be lost, and a reader must not take the partition for empty. */
     @Test
-    void opensAtOnceWhatItIsToLeadAsTheOnlyInSyncReplica() {
+    void opensALeadersLogAtOnceIfItIsTheOnlyInSyncReplica() {
         assertThat(image(partition(1, 3, List.of(1)), ALL)).startsWith(open(false));
     }
 
@@ -133,7 +133,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void keepsWhatOthersFollow() {
+    void keepsAnUnusedLogThatHasFollowers() {
         image(partition(1, 0, ALL));
         step(new Wanted(T, true));
 
@@ -149,7 +149,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void saysWhatItDoesNotKnow() {
+    void reportsUnknownTopicsAndPartitions() {
         image(partition(1, 0, ALL));
 
         assertThat(roles.absence(NEXT_T, -1)).isEqualTo(Errors.UNKNOWN_TOPIC_ID);
@@ -159,7 +159,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void triesAgainWhatItCouldNotOpen() {
+    void retriesALogThatFailedToOpen() {
         isDiskFull = true;
         assertThat(image(partition(2, 0, ALL))).containsExactly(open(false));
         assertThat(roles.unopened()).containsExactly(T);
@@ -173,7 +173,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void givesUpWhatItCouldNotOpenWhenItIsElsewhere() {
+    void stopsRetryingALogThatMovedToOtherNodes() {
         isDiskFull = true;
         image(partition(2, 0, ALL));
         image(partition(2, 1, List.of(2, 3)));
@@ -287,7 +287,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void deletesWhatMovedAway() {
+    void deletesAReplicaThatMovedAway() {
         lead(0);
 
         assertThat(image(partition(2, 1, List.of(2, 3))))
@@ -295,7 +295,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void deletesWhatMovedAwayWhileItWasDownOnlyOnceAnImageNamesThisStart() {
+    void deletesAReplicaThatMovedAwayDuringDowntimeOnlyOnceAnImageNamesThisStart() {
         stored.put(NAME, T.topicId());
         incarnation = EARLIER_START;
         assertThat(image(partition(2, 1, List.of(2, 3)))).isEmpty();
@@ -305,7 +305,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void keepsWhatCameBackBeforeAnImageNamesThisStart() {
+    void keepsAReplicaThatMovedBackBeforeAnImageNamesThisStart() {
         stored.put(NAME, T.topicId());
         incarnation = EARLIER_START;
         image(partition(2, 1, List.of(2, 3)));
@@ -348,7 +348,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void deletesOnceWhatWasDeletedAndCreatedAgainInOneImage() {
+    void deletesTheOldLogOnceIfOneImageDeletesAndRecreatesItsTopic() {
         image(partition(2, 0, ALL));
 
         assertThat(image(NEXT_T, partition(2, 0, ALL)))

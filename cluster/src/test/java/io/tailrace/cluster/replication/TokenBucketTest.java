@@ -27,7 +27,7 @@ class TokenBucketTest {
     }
 
     @Test
-    void isPaidBackForWhatWasTakenBeyondWhatThereWas() {
+    void staysClosedUntilItsDebtIsRepaid() {
         bucket.rate(1_000, 0);
         bucket.take(11_000, 0);
         assertThat(bucket.openAtMs(0)).isEqualTo(10_001);

@@ -18,7 +18,7 @@ class UnsyncedFollowersTest {
     private final LeaderReplica<String> leader = new LeaderReplica<>(1, new HighWatermark(0), 30_000);
 
     @Test
-    void commitsOnlyWhatAllFollowersHaveSynced() {
+    void commitsOnlyRecordsThatAllFollowersHaveSynced() {
         elect(replicas(0, ALL, 2, NONE));
         fetch(2, 10, 6);
         fetch(3, 8, 4);
@@ -59,7 +59,7 @@ class UnsyncedFollowersTest {
     }
 
     @Test
-    void aFollowerJoinsOnlyWithWhatItHasSynced() {
+    void aFollowerJoinsOnlyWhenItsSyncedOffsetHasCaughtUp() {
         elect(replicas(0, List.of(1, 2), 2, NONE));
         fetch(2, 10, 10);
 

@@ -79,7 +79,7 @@ class KeyOrderPropertyTest {
                 }
                 case 18 -> compacted[random.nextInt(compacted.length)] |= random.nextInt(20) == 0;
                 default -> {
-                    if (random.nextInt(20) == 0) { // the leader dies; what it was writing may have arrived
+                    if (random.nextInt(20) == 0) { // the leader dies; its last write may have arrived
                         partition =
                                 new SharePartition(underway != null && random.nextBoolean() ? underway : durable, true);
                         durable = partition.save();

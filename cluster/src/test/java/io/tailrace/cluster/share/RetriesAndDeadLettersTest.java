@@ -7,7 +7,7 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of records that consumers fail with. */
+/** Retries and dead letters for records that consumers fail to process. */
 class RetriesAndDeadLettersTest {
 
     private static final ShareLimits PAUSES = new ShareLimits(1_000, 10, 100, 100, 500, false);
@@ -42,7 +42,7 @@ class RetriesAndDeadLettersTest {
     }
 
     @Test
-    void whatAConsumerWasSilentAboutWaitsToo() {
+    void recordsWithAnExpiredLockWaitForTheBackoffToo() {
         acquire(3, PAUSES, 0);
         partition.expire(PAUSES, 1_000);
         assertThat(partition.nextOffset()).isEqualTo(3);
@@ -51,7 +51,7 @@ class RetriesAndDeadLettersTest {
     }
 
     @Test
-    void whatIsGivenUpIsDoneWithWhenItsLetterIsWritten() {
+    void anAbandonedRecordIsArchivedWhenItsDeadLetterIsWritten() {
         acquire(4, LETTERS, 0);
         say(0, 1, AcknowledgeType.REJECT, LETTERS, 0);
         say(2, 2, AcknowledgeType.GAP, LETTERS, 0);

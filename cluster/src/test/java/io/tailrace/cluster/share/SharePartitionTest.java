@@ -136,7 +136,7 @@ class SharePartitionTest {
     }
 
     @Test
-    void whatHasNoRecordIsPassedOver() {
+    void skipsGapsAndBatchesWithoutRecords() {
         List<FoundBatch> found =
                 List.of(new FoundBatch(5, 9, true), new FoundBatch(10, 10, false), new FoundBatch(15, 19, true));
         assertThat(partition.acquire("a", 0, found, 100, false, LIMITS, 0))
@@ -158,7 +158,7 @@ class SharePartitionTest {
     }
 
     @Test
-    void aSuccessorGoesOnFromWhatWasSaved() {
+    void aSuccessorResumesFromTheSavedState() {
         acquire("a", 20, true, 0);
         say("a", 5, 9, ACCEPT, 0);
         say("a", 12, 12, REJECT, 0);

@@ -50,7 +50,7 @@ class ShareStateMachineTest {
     }
 
     @Test
-    void whatWasWrittenIsReadByTheNextLeader() {
+    void theNextLeaderReadsTheWrittenState() {
         ask(new ShareStateRequest.Initialise(KEY, 5, SavedShare.UNDECIDED));
         assertThat(ask(new ShareStateRequest.Read(KEY, 1)).saved().startOffset())
                 .isEqualTo(SavedShare.UNDECIDED);

@@ -144,7 +144,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void aSecondProducerShutsOutTheFirstAndAbortsWhatItLeftOpen() {
+    void aSecondProducerFencesTheFirstAndAbortsItsOpenTransaction() {
         Begun first = begin();
         add(first, FIRST);
         assertThat(begin().error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
@@ -206,7 +206,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void abortsWhatTakesLongerThanItsProducerSaid() {
+    void abortsATransactionAfterItsTimeout() {
         Begun producer = begin();
         add(producer, FIRST);
         harness.advance(TIMEOUT_MS / 2);
@@ -271,7 +271,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void verifiesWhatBelongsToTheOngoingTransaction() {
+    void verifiesOnlyPartitionsOfTheOngoingTransaction() {
         Begun producer = begin();
         assertThat(verify(producer, FIRST)).isEqualTo(Errors.INVALID_TXN_STATE);
         add(producer, FIRST);

@@ -271,7 +271,7 @@ class AppendPreparationTest {
     }
 
     @Test
-    void keepsWhatIsReplicatedAndCutsATornTail() {
+    void keepsReplicatedBatchesUnchangedAndCutsATornTail() {
         ByteBuffer bytes = Batches.concat(
                 Batches.at(10, 2, Batches.records(2)), Batches.at(20, 3, Batches.records(1)), Batches.plain(1));
         bytes.limit(bytes.limit() - 1);

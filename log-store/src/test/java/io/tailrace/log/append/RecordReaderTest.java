@@ -119,7 +119,7 @@ class RecordReaderTest {
         }
     }
 
-    /** Snappy makes an array of the length that a block claims, before it looks at what is in it. */
+    /** Snappy makes an array of the length that a block claims, before it looks at the contents. */
     @Test
     void findsBlocksThatClaimMoreThanTheyHold() {
         ByteBuffer batch = Batches.plain(CompressionType.SNAPPY, Batches.records(3));
@@ -150,7 +150,7 @@ class RecordReaderTest {
 
     @ParameterizedTest
     @EnumSource
-    void findsBytesThatAreNotWhatTheySay(CompressionType codec) {
+    void reportsGarbledRecordsAsUnreadable(CompressionType codec) {
         ByteBuffer batch = Batches.plain(codec, Batches.records(20));
         for (int at = BatchLayout.HEADER_BYTES; at < batch.limit(); at++) {
             batch.put(at, (byte) 0x5a);

@@ -46,7 +46,7 @@ class BatchRewriterTest {
 
     @ParameterizedTest
     @EnumSource(CompressionType.class)
-    void writesWhatKafkaWrites(CompressionType codec) {
+    void writesTheSameRecordsAsKafkasFilter(CompressionType codec) {
         Random random = new Random(codec.id);
         for (int round = 0; round < 100; round++) {
             SimpleRecord[] records = new SimpleRecord[1 + random.nextInt(20)];

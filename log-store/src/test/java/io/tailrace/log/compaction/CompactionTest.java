@@ -133,7 +133,7 @@ class CompactionTest {
     }
 
     @Test
-    void doesNotTouchWhatIsAboveTheStableOffset() {
+    void doesNotTouchRecordsAboveTheStableOffset() {
         log.append(Batches.plain(CompressionType.NONE, record("a", "1"), record("a", "2")));
         log.roll();
         log.append(Batches.transactional(1, 0, 0, record("a", "open")));
@@ -165,7 +165,7 @@ class CompactionTest {
         assertThat(log.disk.list(directory)).noneMatch(name -> name.endsWith(".tmp"));
     }
 
-    /** What the log takes on the disk is read and written a few times in all, however often the map would fill. */
+    /** The bytes of the log are read and written a few times in all, however often the map would fill. */
     @Test
     void aLogOfTenTimesTheKeysTakesTenTimesTheWork() {
         assertThat(operationsFor(20_000)).isLessThan(15 * operationsFor(2_000));

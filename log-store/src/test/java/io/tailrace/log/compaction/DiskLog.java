@@ -70,7 +70,7 @@ final class DiskLog {
         return offset;
     }
 
-    /** Seals what was appended since the last roll. */
+    /** Seals the records appended since the last roll. */
     void roll() {
         write(openBase, SegmentFiles.LOG, open.flip());
         if (!openAborted.isEmpty()) {
@@ -188,7 +188,7 @@ final class DiskLog {
         });
     }
 
-    /** What a read_committed consumer sees, skipping aborted data as clients do: by the index's entries and the markers. */
+    /** Returns the records that a read_committed consumer sees, skipping aborted data as clients do: by the index's entries and the markers. */
     TreeMap<Long, KeyValue> committed() {
         var all = new TreeMap<Long, KeyValue>();
         var entries = new ArrayList<>(AbortedTransactions.byFirstOffset(aborted()));

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A disk in memory that does what real ones do when it hurts. Single-threaded.
+ * A disk in memory that fails as real ones do. Single-threaded.
  *
  * <p>Bytes are durable after a sync of their file, names after a sync of a directory. Names go through one journal, as on ext4:
  * a crash keeps a prefix of the operations since the last directory sync. Of unsynced bytes it keeps any of the 512-byte blocks.
@@ -40,7 +40,7 @@ public final class SimDisk implements Disk {
     private final TreeMap<Path, Optional<SimFile>> durableNames = new TreeMap<>();
     private final List<Consumer<TreeMap<Path, Optional<SimFile>>>> journal = new ArrayList<>();
     private long capacityBytes = Long.MAX_VALUE;
-    /** What a changed directory takes on a copy-on-write file system. */
+    /** The space that a changed directory takes on a copy-on-write file system. */
     private static final int NAME_BYTES = 100;
 
     private boolean copiesOnWrite;
@@ -119,12 +119,12 @@ public final class SimDisk implements Disk {
         operationsLeft = operation;
     }
 
-    /** Flips a bit of what is on the platter. */
+    /** Flips a bit of the durable bytes. */
     public void flipBit(Path path, long bit) {
         file(path).flipBit(bit);
     }
 
-    /** What the disk holds when the power is back. */
+    /** Returns the disk as it is after a power cut. */
     public SimDisk afterCrash(Random random) {
         int kept = random.nextInt(journal.size() + 1);
         journal.subList(0, kept).forEach(operation -> operation.accept(durableNames));

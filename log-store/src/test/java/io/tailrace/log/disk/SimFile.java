@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Random;
 
-/** The bytes of one simulated file: what the process sees, what is on the platter, and which blocks differ. */
+/** The bytes of one simulated file: those that the process sees, those that are durable, and the blocks that differ. */
 final class SimFile {
 
     static final int BLOCK_BYTES = 512;
@@ -72,7 +72,7 @@ final class SimFile {
         dirty = new BitSet();
     }
 
-    /** What is there after a power cut: the durable bytes, and of the rest whatever the device had got to. */
+    /** Returns the file after a power cut: the durable bytes, and of the rest whatever the device had got to. */
     SimFile afterCrash(Random random) {
         SimFile after = new SimFile();
         int low = Math.min(size, durableSize);

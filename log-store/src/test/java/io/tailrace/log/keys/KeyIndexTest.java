@@ -57,7 +57,7 @@ final class KeyIndexTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void findsWhatAScanFindsAfterCompactionRetentionTruncationAndCrashes(long seed) {
+    void agreesWithAScanAfterCompactionRetentionTruncationAndCrashes(long seed) {
         History history = new History(new Random(seed));
         for (int step = 0; step < 120; step++) {
             history.step();

@@ -90,7 +90,7 @@ class ProducerStatesReplayTest {
         }
     }
 
-    /** Mostly what a producer would send next, sometimes not. */
+    /** Usually returns a valid next batch of a producer, and sometimes an invalid one. */
     private static ByteBuffer randomBatch(Random random, ProducerStates live) {
         long producerId = random.nextInt(5);
         var known = live.describe(producerId);

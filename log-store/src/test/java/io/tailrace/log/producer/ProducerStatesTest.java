@@ -163,7 +163,7 @@ class ProducerStatesTest {
     }
 
     @Test
-    void whatAPageSentBeforeItsLastBatchIsInTheLogAlsoIfASnapshotDoesNotSayWhere() throws CorruptSnapshotException {
+    void aBrowsersEarlierBatchesAreDuplicatesEvenIfTheSnapshotLacksTheirOffsets() throws CorruptSnapshotException {
         var whole = new ProducerStates(ProducerLimits.DEFAULT);
         for (int i = 0; i < 4; i++) {
             append(whole, Batches.idempotent(PID, 0, i * 2, 2), i * 2);
@@ -195,7 +195,7 @@ class ProducerStatesTest {
     }
 
     @Test
-    void whatIsBeforeTheGreatestSequenceIsNotWhatComesAfterIt() {
+    void aSequenceAfterTheWrapAroundIsNotTakenForAnEarlierOne() {
         var lap = new ProducerStates(ProducerLimits.DEFAULT);
         lap.load(
                 List.of(new ProducerDescription(
@@ -248,7 +248,7 @@ class ProducerStatesTest {
     }
 
     @Test
-    void aFollowerTakesWhatItsLeaderTook() {
+    void aFollowerAcceptsAnyBatchOfItsLeader() {
         append(Batches.idempotent(PID, 5, 0, 3));
 
         assertThat(states.check(
@@ -420,7 +420,7 @@ class ProducerStatesTest {
     }
 
     @Test
-    void aSnapshotCarriesWhatKafkasDoes() throws CorruptSnapshotException {
+    void aSnapshotHasTheSameFieldsAsKafkas() throws CorruptSnapshotException {
         append(Batches.idempotent(PID, 1, 0, 3));
         append(Batches.transactional(OTHER, 2, 5, 4));
         append(Batches.marker(7, 3, true, 9));

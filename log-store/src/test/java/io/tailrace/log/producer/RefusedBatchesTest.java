@@ -11,7 +11,7 @@ class RefusedBatchesTest {
     private final RefusedBatches<String> refused = new RefusedBatches<>();
 
     @Test
-    void whatComesBehindARefusedBatchHasToWaitForIt() {
+    void laterBatchesOfAProducerWaitForItsRefusedBatch() {
         refused.add("t-0", 7, (short) 0, 10, Errors.NOT_ENOUGH_REPLICAS, 0);
         refused.add("t-0", 7, (short) 0, 20, Errors.NOT_ENOUGH_REPLICAS, 0);
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class CheckpointTiersTest {
 
-    /** What lies on the disk: by file, with 0 for the whole checkpoint, what each partition was like when it was written. */
+    /** The state of each partition when a file was written, by file. File 0 is the whole checkpoint. */
     private final Map<Integer, Map<TopicPartition, Integer>> files = new HashMap<>();
 
     private final Map<TopicPartition, Integer> now = new HashMap<>();

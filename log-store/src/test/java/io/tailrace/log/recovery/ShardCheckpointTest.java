@@ -24,7 +24,7 @@ class ShardCheckpointTest {
     private final ShardCheckpoint checkpoint = new ShardCheckpoint(99, List.of(entry));
 
     @Test
-    void returnsWhatWasWritten() {
+    void survivesARoundTrip() {
         assertThat(ShardCheckpoint.decode(checkpoint.encode())).contains(checkpoint);
     }
 

@@ -20,7 +20,7 @@ class RetentionPolicyTest {
             new RetainedSegment(30, 40, 100, 9_000));
 
     @Test
-    void deletesWhatIsOlderThanRetention() {
+    void deletesSegmentsOlderThanTheRetention() {
         assertThat(deletable(new RetentionConfig(true, 3_000, -1), 0, 40)).isEqualTo(1);
         assertThat(deletable(new RetentionConfig(true, 2_999, -1), 0, 40)).isEqualTo(2);
         assertThat(deletable(new RetentionConfig(true, 0, -1), 0, 40))
@@ -45,7 +45,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void deletesWhatLiesBelowTheLogStartWhateverThePolicy() {
+    void deletesSegmentsBelowTheLogStartUnderAnyPolicy() {
         assertThat(deletable(new RetentionConfig(false, 0, 0), 19, 40)).isEqualTo(1);
         assertThat(deletable(new RetentionConfig(false, 0, 0), 20, 40)).isEqualTo(2);
     }

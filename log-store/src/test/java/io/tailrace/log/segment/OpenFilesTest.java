@@ -22,7 +22,7 @@ class OpenFilesTest {
     }
 
     @Test
-    void whatWasNotUsedForLongestIsClosedFirst() {
+    void closesTheLeastRecentlyUsedFileFirst() {
         List<OpenFiles.Handle> handles = open(CAPACITY);
         handles.getFirst().use();
 

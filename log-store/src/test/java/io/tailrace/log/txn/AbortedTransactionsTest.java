@@ -14,7 +14,7 @@ class AbortedTransactionsTest {
     private static final AbortedTransaction THIRD = new AbortedTransaction(7, 25, 30, 31);
 
     @Test
-    void findsWhatTouchesTheRangeByFirstOffset() {
+    void findsTransactionsThatOverlapTheRangeInOrderOfFirstOffset() {
         var index = index(new AbortedTransaction(1, 4, 9, 2), new AbortedTransaction(2, 2, 12, 13));
 
         var lookup = index.lookup(3, 10);
@@ -61,7 +61,7 @@ class AbortedTransactionsTest {
     }
 
     @Test
-    void refusesWhatCannotBe() {
+    void rejectsACorruptIndex() {
         assertThatThrownBy(() -> AbortedTransactions.decode(ByteBuffer.allocate(33), 0))
                 .isInstanceOf(CorruptIndexException.class);
         assertThatThrownBy(

@@ -52,7 +52,7 @@ class RecordBatchViewTest {
     }
 
     @Test
-    void whatItSetsKafkaReads() {
+    void kafkaReadsTheUpdatedHeaderFields() {
         ByteBuffer bytes = direct(transactional(0, CompressionType.LZ4, 2));
         view.over(bytes).next();
 

@@ -42,7 +42,7 @@ final class RecordViewTest {
     }
 
     @Test
-    void readsWhatKafkaReads() {
+    void readsTheSameRecordsAsKafka() {
         for (int round = 0; round < 200; round++) {
             MemoryRecords batch = batch();
             RecordView view = view(batch.buffer());

@@ -34,7 +34,7 @@ final class DataContractTest {
     }
 
     @Test
-    void aNewVersionInheritsWhatItOmits() {
+    void aNewVersionInheritsOmittedRulesAndMetadata() {
         registry.register("s", V1, RULES, with("'owner':'ada'"));
         assertThat(registry.register("s", V2)).isEqualTo(2);
         assertThat(registry.register("s", V2)).isEqualTo(2);

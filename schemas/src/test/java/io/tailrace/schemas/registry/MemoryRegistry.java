@@ -126,7 +126,7 @@ final class MemoryRegistry {
         return state;
     }
 
-    /** Keeps the last record of each key, drops tombstones, and loads what is left. */
+    /** Keeps the last record of each key, drops tombstones, and loads the remaining records. */
     void compactAndRestart() {
         Map<String, RegistryRecord> last = new LinkedHashMap<>();
         for (RegistryRecord record : log) {

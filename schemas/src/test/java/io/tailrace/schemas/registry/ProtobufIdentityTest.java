@@ -172,7 +172,7 @@ final class ProtobufIdentityTest {
                 "enum E { ONE = 1; } message A { E a = 1; }",
                 "message A { reserved 1; int32 a = 1; }"
             })
-    void acceptsWhatConfluentAccepts(String source) {
+    void acceptsTheSchemasThatConfluentAccepts(String source) {
         String toCity = "'references':[{'name':'city.proto','subject':'city','version':1}]";
         String toAddress = toCity.replace("city", "address");
         registry.register("city", PROTO3 + "message City {}", TYPE);

@@ -35,7 +35,7 @@ class RegistryApiTest {
     }
 
     @Test
-    void answersWhatClientsAskFirst() {
+    void answersTheDiscoveryRequestsOfClients() {
         assertThat(registry.send("GET /associations/resources/-/orders?resourceType=topic"))
                 .isEqualTo("[]");
         assertThat(registry.send("GET /")).isEqualTo("{}");
@@ -97,7 +97,7 @@ class RegistryApiTest {
     }
 
     @Test
-    void namesWhatIsMissing() {
+    void reportsMissingSubjectsVersionsAndSchemasByTheirCodes() {
         twoVersions();
         assertThat(registry.send("GET /subjects/t/versions")).isEqualTo("40401");
         assertThat(registry.send("GET /subjects/t/versions/1")).isEqualTo("40401");

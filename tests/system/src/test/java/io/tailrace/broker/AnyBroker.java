@@ -9,8 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What tests of the reactive client talk to: a node in this process; with {@code -Dtailrace.test.broker=kafka} an Apache Kafka that is started for it, which needs the profile {@code kafka-peer}; or with {@code
- * -Dtailrace.test.broker=host:port} whatever answers there. Names of {@link #name} have a suffix, so that a test can run there again.
+ * The broker for tests of the reactive client: a node in this process; with {@code -Dtailrace.test.broker=kafka} an Apache Kafka that is started for
+ * it, which needs the profile {@code kafka-peer}; or with {@code -Dtailrace.test.broker=host:port} whatever answers there. Names of {@link #name}
+ * have a suffix, so that a test can run there again.
  */
 public final class AnyBroker extends StockClients implements AutoCloseable {
 
@@ -34,7 +35,7 @@ public final class AnyBroker extends StockClients implements AutoCloseable {
         return CHOSEN.equals("kafka") ? kafka(dir, settings) : new AnyBroker(CHOSEN, () -> {});
     }
 
-    /** As {@link #start}, but a node is a process of its own, with the flags of {@code bin/tailrace}: for what is measured. */
+    /** As {@link #start}, but a node is a process of its own, with the flags of {@code bin/tailrace}: for measurements. */
     public static AnyBroker apart(Path dir) throws IOException, InterruptedException {
         if (!CHOSEN.isEmpty()) {
             return start(dir);

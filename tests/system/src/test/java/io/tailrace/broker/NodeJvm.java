@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * How tests start a JVM of its own: on what Maven has packaged, with an archive of its classes, loaded and linked, as the launcher has one (docs/decisions/0016).
- * Tests start some hundred, and on class directories each takes five times as much of the processor. Where nothing is packaged, as in an IDE, the class path of
- * the test will do; where no archive can be made, the JVM does without.
+ * How tests start a JVM of its own: on the jars that Maven has packaged, with an archive of its classes, loaded and linked, as the launcher has one
+ * (docs/decisions/0016). Tests start some hundred, and on class directories each takes five times as much of the processor. Where nothing is
+ * packaged, as in an IDE, the class path of the test will do; where no archive can be made, the JVM does without.
  */
 public final class NodeJvm {
 
@@ -59,7 +59,7 @@ public final class NodeJvm {
 
     /** Returns the command that runs a test program with these JVM flags. The caller appends the arguments. */
     public static List<String> program(List<String> flags, String mainClass) {
-        // What follows the part that is archived may be anything.
+        // Any entries may follow the archived part of the class path.
         String tests = Path.of("target", "test-classes").toAbsolutePath().toString();
         return command(flags, PACKAGED + File.pathSeparator + tests, mainClass);
     }

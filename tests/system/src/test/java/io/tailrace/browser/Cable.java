@@ -38,7 +38,7 @@ final class Cable implements AutoCloseable {
         return toBrowser.get();
     }
 
-    /** What is open breaks, with whatever is under way in it; what is dialled is refused. */
+    /** Breaks open connections, with their data in flight, and refuses new ones. */
     void cut() {
         cut = true;
         ends.forEach(Cable::drop);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Browsers offer permessage-deflate by themselves, and unpack what comes: a page need not know of it. */
+/** Browsers offer permessage-deflate by themselves, and unpack the messages: a page need not know of it. */
 @Timeout(300)
 @Tag("browser")
 final class CompressionIT {

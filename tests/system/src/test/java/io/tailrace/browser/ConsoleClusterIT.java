@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
-/** What the console says of a cluster: where partitions go, and what is gone with a node. */
+/** The console on a cluster: moving partitions, and the effects of a lost node. */
 @Timeout(300)
 @Tag("browser")
 final class ConsoleClusterIT {
@@ -123,7 +123,7 @@ final class ConsoleClusterIT {
     }
 
     @Test
-    void movesAPartitionAndShowsWhatWaitsForAnAbsentNode() throws Exception {
+    void movesAPartitionAndSaysThatAWriteWaitsForAnAbsentNode() throws Exception {
         browser.open(console() + "topics/spread/partitions");
         browser.until("the leaders", () -> leaders(browser).equals(List.of("1", "2", "3")));
         browser.named("button", "More").click();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.WebElement;
 
-/** The console, worked as a person would: by what it says, with the keyboard and the pointer. */
+/** The console, worked as a person would: by its visible text, with the keyboard and the pointer. */
 @Timeout(300)
 @Tag("browser")
 final class ConsoleIT {
@@ -135,7 +135,7 @@ final class ConsoleIT {
             assertThat(browser.find("dialog input[name=topic]").getDomProperty("value"))
                     .isEqualTo("orders");
         }
-        // A page that asks once more for what it has just deleted gets an error.
+        // A page that asks once more for an item that it has just deleted gets an error.
         assertThat(browser.complaints()).allMatch(line -> line.contains("status of 404"));
     }
 

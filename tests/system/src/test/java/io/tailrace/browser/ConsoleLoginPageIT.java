@@ -81,7 +81,7 @@ final class ConsoleLoginPageIT {
     }
 
     /** He may read one topic. */
-    private static void offersOnlyWhatOttoMayDo() {
+    private static void offersOnlyActionsThatTheUserMayPerform() {
         browser.complaints();
         browser.open("about:blank");
         browser.open(node.web() + "#/");
@@ -101,7 +101,7 @@ final class ConsoleLoginPageIT {
         assertThat(browser.complaints()).isEmpty();
     }
 
-    /** What has happened is written a moment later. */
+    /** Events are written a moment later. */
     private static void awaitAudit(int events) {
         TopicPartition audit = new TopicPartition("__audit", 0);
         try (Admin admin = node.admin()) {
@@ -138,7 +138,7 @@ final class ConsoleLoginPageIT {
         browser.open("about:blank");
         browser.open(node.web() + "#/access/audit");
         browser.until("that he may not", () -> browser.shows("You may not read the audit"));
-        offersOnlyWhatOttoMayDo();
+        offersOnlyActionsThatTheUserMayPerform();
         browser.named("a", "Log out").click();
         browser.until("the service's own page", () -> browser.shows("Goodbye"));
     }

@@ -19,7 +19,7 @@ final class ConsoleMirrorIT {
     static Path dir;
 
     @Test
-    void showsTopicsAndWhatIsNotCopied() throws Exception {
+    void showsMirroredAndSkippedTopics() throws Exception {
         try (BrokerFixture source = BrokerFixture.start(dir.resolve("source"));
                 BrokerFixture node = BrokerFixture.start(dir.resolve("target"));
                 Chromium browser = new Chromium()) {

@@ -231,7 +231,7 @@ final class ConsolePagesIT {
     }
 
     @Test
-    void thePaletteAppliesEnterToTheResultsOfWhatWasTyped() {
+    void thePaletteAppliesEnterToTheResultsOfTheCurrentInput() {
         for (boolean hasEarlierResults : List.of(false, true)) {
             open("/groups");
             if (hasEarlierResults) {
@@ -253,7 +253,7 @@ final class ConsolePagesIT {
     }
 
     @Test
-    void anAddressBringsBackWhatWasShown() {
+    void anAddressRestoresTheScreen() {
         open("/topics");
         browser.find("input[type=search]").sendKeys("ord");
         browser.until("that topic alone", () -> browser.shows("1 to 1 of 1"));

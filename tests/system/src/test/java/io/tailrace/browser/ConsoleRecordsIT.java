@@ -30,12 +30,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.WebElement;
 
-/** Records in the console: whatever their bytes are, what is shown, copied, saved and written again is what they are. */
+/** Records in the console: whatever their bytes are, they are shown, copied, saved and written again unchanged. */
 @Timeout(300)
 @Tag("browser")
 final class ConsoleRecordsIT {
 
-    /** What a page can get wrong, by a word that the answer has to have; gives those that it had not. */
+    /** Makes mistakes that a page can make, each with a word that its error must contain. Returns those whose error lacks it. */
     private static final String MISTAKES =
             """
             const done = arguments[arguments.length - 1];
@@ -164,7 +164,7 @@ final class ConsoleRecordsIT {
     }
 
     @Test
-    void showsIntegersAsNumbersAndRemembersWhatWasChosen() {
+    void displaysIntegersAsNumbersAndKeepsTheChoices() {
         byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(43).array();
         topic("typed", new ProducerRecord<>("typed", key, bytes("{\"customer\":{\"name\":\"Mira\"},\"total\":9}")));
         open("/topics/typed");
@@ -183,7 +183,7 @@ final class ConsoleRecordsIT {
     }
 
     @Test
-    void savesWhatWasFoundAndWritesSuchAFile() {
+    void savesFoundRecordsAndImportsTheFile() {
         ProducerRecord<byte[], byte[]> bytes = new ProducerRecord<>("saved", bytes("k"), new byte[] {(byte) 0xff, 0});
         bytes.headers().add("h", bytes("=1"));
         topic("saved", record("saved", "=1+2", "a,\"b\""), record("saved", null, null), bytes);
@@ -252,7 +252,7 @@ final class ConsoleRecordsIT {
     }
 
     @Test
-    void findsFieldsOfWhatThePageDecodes() {
+    void searchesTheFieldsThatTheBrowserDecodes() {
         byte[] protobuf = {0x08, (byte) 0x96, 0x01, 0x12, 3, 'D', 'H', 'L'};
         byte[] avro = {0, 0, 0, 0, 7, (byte) 0xb8, (byte) 0xb8, 0x02};
         topic(
@@ -292,7 +292,7 @@ final class ConsoleRecordsIT {
     }
 
     @Test
-    void keepsWhatWasTypedAndNotWritten() {
+    void keepsTypedTextUntilItIsProduced() {
         topic("typing");
         open("/topics/typing");
         browser.named("button", "Produce").click();
@@ -407,7 +407,7 @@ final class ConsoleRecordsIT {
     }
 
     @Test
-    void saysWhatIsWrongWithAFilterAndWhatItUnderstood() {
+    void explainsValidAndInvalidFiltersToTheUser() {
         topic("filtered", record("filtered", "k", "{\"total\":150}"), record("filtered", "k", "{\"total\":50}"));
         open("/topics/filtered?from=oldest&filter=json.total>1e2");
         browser.until("one of both", () -> browser.shows("1 shown of 2 read") && browser.shows("total > 100"));
@@ -434,7 +434,7 @@ final class ConsoleRecordsIT {
 
     /** Everything that was written is either shown or counted. */
     @Test
-    void aTailOfABusyTopicIsLiveAndCountsWhatItPassesOver() {
+    void aTailOfABusyTopicIsLiveAndCountsSkippedRecords() {
         int burst = 10_000;
         node.topic("busy", 1);
         open("/topics/busy?from=live");

@@ -96,7 +96,7 @@ final class ConsoleStreamsIT {
     }
 
     @Test
-    void offersOnlyWhatTheTopicTakes() {
+    void offersOnlyOperationsThatTheTopicSupports() {
         browser.open(node.web() + "#/topics/plain");
         browser.named("h1", "plain");
         assertThat(text()).contains("Produce", "Write a file", "Add partitions").doesNotContain("Streams");

@@ -25,7 +25,7 @@ final class NodeTools {
         return packages.resolve(name);
     }
 
-    /** What a program says; fails if it does. */
+    /** Runs a program that must succeed, and returns its output. */
     static String run(Path folder, String... command) throws Exception {
         Process process = new ProcessBuilder(command)
                 .directory(folder.toFile())

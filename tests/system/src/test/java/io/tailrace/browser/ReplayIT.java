@@ -37,7 +37,7 @@ final class ReplayIT {
     /** For so many records, on a machine that does other things too. */
     private static final Duration PATIENCE = Duration.ofSeconds(120 + RECORDS / 2_000);
 
-    /** The value of a record is its offset, so what comes too much, too little or too late is seen in the record itself. */
+    /** The value of a record is its offset, so the values themselves reveal duplicate, missing and late records. */
     private static final String PAGE =
             """
             window.seen = { count: 0, wrong: null };

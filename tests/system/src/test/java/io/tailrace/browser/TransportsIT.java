@@ -48,7 +48,7 @@ final class TransportsIT {
     private static final String ROUTES_OF_0_3_0 =
             "^/((client|fallback|feed|react|vue)\\.js|healthz|v1/socket|v1/topics/[^/]+/(records|search|value|presence))$";
 
-    /** What each script can use. {@code backend} sends a request to the node with the backend's password. */
+    /** The definitions that each script can use. {@code backend} sends a request to the node with the backend's password. */
     private static final String PRELUDE =
             """
             const { connect } = await import('/client.js');

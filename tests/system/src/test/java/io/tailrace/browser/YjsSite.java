@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The stock Yjs server, and a browser whose page has another origin. Scripts can use what {@code yjs-page.js} defines. */
+/** The stock Yjs server, and a browser whose page has another origin. Scripts can use the definitions of {@code yjs-page.js}. */
 public final class YjsSite implements AutoCloseable {
 
     private final Process server;

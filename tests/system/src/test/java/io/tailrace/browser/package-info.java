@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a browser sees. */
+/** Tests in a real browser. */
 package io.tailrace.browser;

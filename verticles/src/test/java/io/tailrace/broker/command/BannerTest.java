@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What can be typed off the banner works on the machine that shows it. */
+/** The commands in the banner work on the machine that shows it. */
 final class BannerTest {
 
     @Test
@@ -40,7 +40,7 @@ final class BannerTest {
     }
 
     @Test
-    void saysWhatCommandsNeedWhereALoginIsRequired() {
+    void namesTheCommandConfigWhereALoginIsRequired() {
         Map<String, String> login = Map.of(
                 "listeners", "SASL_PLAINTEXT://localhost:9092",
                 "sasl.enabled.mechanisms", "SCRAM-SHA-512");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A broker has the heap that its user asks for, all of it from the start, also one smaller than what the heap begins with by itself. */
+/** A broker has the heap that its user asks for, all of it from the start, also one smaller than the default initial heap. */
 class BrokerHeapTest {
 
     private static final String SHOW = "-XX:+PrintFlagsFinal -version";
@@ -40,7 +40,7 @@ class BrokerHeapTest {
                 .containsPattern(" MaxHeapSize += " + (96L << 20) + " ");
     }
 
-    /** What the launcher's JVM says of itself, in the place of starting a broker. */
+    /** Returns the flags that the launcher's JVM prints instead of starting a broker. */
     private String flags(String variable, String value, String options) throws Exception {
         Path bin = Files.createDirectories(home.resolve("bin/jvm")).getParent();
         for (String file : new String[] {"tailrace", "jvm/common", "jvm/broker"}) {

@@ -55,7 +55,7 @@ class BuildLockTest {
         assertThat(start.exitValue()).isZero();
     }
 
-    /** What the launcher does before it runs a broker. */
+    /** Starts the steps that the launcher takes before it runs a broker. */
     private Process start() throws IOException {
         String script =
                 "set -eu; home=$1 built=$1/verticles/target jar=$1/verticles/target/tailrace.jar; . \"$2\"; build_once";

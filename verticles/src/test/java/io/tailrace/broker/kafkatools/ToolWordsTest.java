@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What tutorials of the last ten years have people type is read as it was meant. */
+/** Command lines from the tutorials of the last ten years keep their meaning. */
 class ToolWordsTest {
 
     private static final Path CONF = Golden.REPOSITORY.resolve("conf").normalize();

@@ -17,7 +17,7 @@ final class AckLedgerTest {
     private final AckLedger ledger = new AckLedger(10);
 
     @Test
-    void whatIsWorkedOnHoldsTheCommitBack() {
+    void anUnacknowledgedRecordHoldsTheCommitBack() {
         ledger.delivered(10);
         ledger.delivered(11);
         ledger.delivered(15); // compaction left a gap
@@ -77,7 +77,7 @@ final class AckLedgerTest {
     }
 
     @Test
-    void aPartitionIsFreeWhenWhatTheUserHasIsDone() {
+    void aPartitionIsFreeWhenItsRecordsInProgressAreAcknowledged() {
         ledger.delivered(10);
         ledger.delivered(11);
         assertThat(ledger.begin()).isTrue();
@@ -103,7 +103,7 @@ final class AckLedgerTest {
     }
 
     @Test
-    void aTransactionCommitsTheLongestRunWithWhatIsAcknowledgedInIt() {
+    void aTransactionCommitsTheLongestRunIncludingItsOwnAcknowledgements() {
         AckLedger ledger = new AckLedger(5);
         for (long offset = 5; offset < 9; offset++) {
             ledger.delivered(offset);

@@ -16,7 +16,7 @@ class FirstContactTest {
     private final FirstContact contact = new FirstContact();
 
     @Test
-    void whatOnlySettingsCanMendIsSaidAfterSomeSeconds() {
+    void reportsConfigurationErrorsAfterSomeSeconds() {
         contact.failed("b:1", new UnknownHostException("b"), 0);
         assertThat(contact.verdict(1_000)).isNull();
         assertThat(contact.verdict(5_000)).isInstanceOf(ConfigException.class).hasMessageContaining("b:1");

@@ -43,7 +43,7 @@ class FlatteningMultiTest {
     }
 
     @Test
-    void whatCannotBeMadeEndsTheStreamAfterWhatCameBefore() {
+    void aFailingIteratorEndsTheStreamAfterTheEarlierItems() {
         AtomicInteger cancelled = new AtomicInteger();
         new FlatteningMulti<>(Multi.createBy()
                         .repeating()

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a processing outlasts, and what it reports when it ends. */
+/** The failures that a processing survives, and the errors that it reports when it ends. */
 class ProcessingFailuresTest extends InMemoryFixture {
     private static final int MAX_MESSAGE_BYTES = 1_048_588;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The first program of each library's README compiles, ends, and prints what the page shows. */
+/** The first program of each library's README compiles, ends, and prints the documented output. */
 class ReadmeProgramsTest {
 
     @TempDir
@@ -22,7 +22,7 @@ class ReadmeProgramsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"client", "client/reactor", "client/schemas"})
-    void theFirstProgramPrintsWhatThePageShows(String module) throws Exception {
+    void theFirstProgramPrintsTheDocumentedOutput(String module) throws Exception {
         try (InMemoryBroker broker = InMemoryBroker.start()) {
             String program = firstBlock(module, "java")
                     .replace("localhost:9092", broker.address())

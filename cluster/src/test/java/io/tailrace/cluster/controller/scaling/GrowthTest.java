@@ -156,7 +156,7 @@ class GrowthTest {
 
     /** The larger cluster has ten times the nodes and partitions, so each node has as many as before. */
     @Test
-    void aNodeThatGoesAndComesCostsWhatItHas() {
+    void fencingANodeCostsInProportionToItsOwnReplicas() {
         ControllerHarness small = cluster(10, 300, 1);
         ControllerHarness large = cluster(100, 3_000, 1);
         long few = allocated(5, () -> {

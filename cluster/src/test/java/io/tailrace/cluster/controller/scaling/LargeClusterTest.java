@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * One node joins a large cluster. {@code bin/test LargeClusterTest -Dtailrace.nodes=300 -Dtailrace.partitions=1000000 -Dtest.jvm.args=-Xmx6g} runs the size that the
- * controller is made for, and prints what it costs.
+ * One node joins a large cluster. {@code bin/test LargeClusterTest -Dtailrace.nodes=300 -Dtailrace.partitions=1000000 -Dtest.jvm.args=-Xmx6g} runs
+ * the size that the controller is made for, and prints the cost.
  */
 class LargeClusterTest {
 

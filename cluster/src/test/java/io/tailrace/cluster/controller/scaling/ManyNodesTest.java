@@ -39,7 +39,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** What the controller decides when there is more than one node: sessions, ISR, ELR, shutdown, preferred leaders, reassignment. */
+/** The controller's decisions when there is more than one node: sessions, ISR, ELR, shutdown, preferred leaders, reassignment. */
 class ManyNodesTest {
 
     private static final long SESSION_MS = ControllerHarness.LIVENESS.sessionTimeoutMs();
@@ -460,7 +460,7 @@ class ManyNodesTest {
     }
 
     @Test
-    void theLastNodeStopsAtOnceAndKeepsWhatItLeads() {
+    void theLastNodeStopsAtOnceAndKeepsItsLeaderships() {
         harness.place(1, 1);
         fence(2);
         fence(3);

@@ -100,7 +100,7 @@ class ReplicaMovesTest {
     }
 
     @Test
-    void aNodeThatStaysAwayIsReplacedAndOneThatReturnsKeepsWhatWasNotReplacedYet() {
+    void anAbsentNodeIsReplacedAndGetsAnEvenShareWhenItReturns() {
         cluster.join(2, 3, 4);
         cluster.harness.created("a", 8, 3);
         cluster.silent.add(4);

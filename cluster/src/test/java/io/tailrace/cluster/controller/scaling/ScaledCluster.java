@@ -63,7 +63,7 @@ final class ScaledCluster {
     /** By node: the size of its disk. Nodes report their load if there is any. */
     final Map<Integer, Long> disks = new HashMap<>();
 
-    /** Of each partition; and what producers write to a partition, by its name. */
+    /** The size of each partition, and the producers' traffic by partition name. */
     long partitionBytes;
 
     final Map<TopicPartition, Long> bytesInPerSecond = new HashMap<>();
@@ -256,7 +256,7 @@ final class ScaledCluster {
         return any;
     }
 
-    /** Partitions with a replica that is not in sync. Looks at what has changed since the last time. */
+    /** Partitions with a replica that is not in sync. Checks only the changes since the last call. */
     private List<TopicPartition> behind() {
         ClusterImage image = harness.published();
         for (TopicDifference topic : image.topicsSince(seen)) {

@@ -260,7 +260,7 @@ final class ClassicKindTest {
     }
 
     @Test
-    void refusesWhatIsOutOfBoundsOrAbsent() {
+    void refusesInvalidJoinsAndUnknownMembers() {
         JoinGroupRequestData brief = joinMessage("", null, List.of("range")).setSessionTimeoutMs(5_999);
         assertThat(harness.call(request(GROUP, brief, LATEST, "1"), JoinGroupResponseData.class)
                         .errorCode())

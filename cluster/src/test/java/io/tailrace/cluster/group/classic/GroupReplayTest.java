@@ -28,7 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever happens to a partition, refused and lost appends included, its replicated state is what its log says. */
+/** Whatever happens to a partition, refused and lost appends included, its replicated state equals a replay of its log. */
 final class GroupReplayTest {
 
     @ParameterizedTest(name = "seed {0}")
@@ -59,7 +59,7 @@ final class GroupReplayTest {
         assertThat(harness.loads()).isGreaterThan(1);
     }
 
-    /** What must survive: offsets, and the groups that the log knows. */
+    /** The state that must survive: offsets, and the groups that the log knows. */
     private static String replicated(GroupHarness harness) {
         String groups = harness.machine().groups().sorted().stream()
                 .filter(group -> group instanceof ClassicGroup classic

@@ -49,7 +49,7 @@ final class GroupStatesTest {
     }
 
     @Test
-    void theDocumentSaysWhatTheMachineDoes() throws IOException {
+    void theStateTableMatchesTheMachine() throws IOException {
         StateTable<Solo> table = new StateTable<>(
                 "generated/group-states.md",
                 """

@@ -8,7 +8,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code consumer.assignment.interval.ms}: what changes soon after an assignment waits for the next one. */
+/** {@code consumer.assignment.interval.ms}: a change soon after an assignment waits for the next one. */
 class AssignmentIntervalTest {
 
     private static final int INTERVAL_MS = 2_000;

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-/** What both assignors promise, over random groups, and what each promises beyond. */
+/** The guarantees of both assignors over random groups, and the further guarantees of each. */
 class AssignorTest {
 
     private static final Uuid T = new Uuid(0, 1);

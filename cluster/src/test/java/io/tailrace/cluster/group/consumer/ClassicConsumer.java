@@ -189,7 +189,7 @@ final class ClassicConsumer {
         ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(synced.assignment()))
                 .partitions()
                 .forEach(partition -> given.add(bench.partition(partition.topic(), partition.partition())));
-        // What it gives back makes a cooperative member join again.
+        // A cooperative member joins again after it has given up partitions.
         joins = !given.containsAll(owned);
         owned.clear();
         owned.addAll(given);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each transition of a consumer group, seen through its requests; after each test the log must say what the machine knows. */
+/** Each transition of a consumer group, seen through its requests; after each test the log must match the machine's state. */
 class ConsumerGroupTest {
 
     private GroupBench bench = new GroupBench();
@@ -437,7 +437,7 @@ class ConsumerGroupTest {
     // Writes that fail.
 
     @Test
-    void forgetsWhatTheLogDidNotTake() {
+    void forgetsChangesThatTheLogRefused() {
         bench.topic("t", 2);
         ProtocolMember a = member("a", "t");
         a.beatAndReconcile();

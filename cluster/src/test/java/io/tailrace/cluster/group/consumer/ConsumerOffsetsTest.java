@@ -40,7 +40,7 @@ class ConsumerOffsetsTest {
     }
 
     @Test
-    void takesALateCommitOfWhatWasTheMembersOwnAllTheTime() {
+    void acceptsAStaleEpochForAPartitionThatTheMemberOwnedThroughout() {
         bench.topic("t", 2);
         ProtocolMember a = member("a", "t");
         ProtocolMember b = member("b", "t");

@@ -63,7 +63,7 @@ final class ConsumerStatesTest {
     }
 
     @Test
-    void theDocumentSaysWhatTheMachineDoes() throws IOException {
+    void theStateTableMatchesTheMachine() throws IOException {
         StateTable<Scene> table = new StateTable<>(
                 "generated/consumer-group-states.md",
                 """

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Up to five members do whatever members do, in any order, with lost answers, slow revocation, crashes and topics that come and go. At every
- * moment no partition is read by two of them and the log, compacted or not, says what the machine knows; when they have calmed down, everything is read.
+ * moment no partition is read by two of them and the log, compacted or not, matches the machine's state; when they have calmed down, everything is
+ * read.
  */
 class ConvergenceTest {
 

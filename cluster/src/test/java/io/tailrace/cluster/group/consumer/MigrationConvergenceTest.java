@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Up to five members of either protocol come, work, leave and die in any order, so that the group changes its kind again and again. At every
- * moment no partition is read by two of them, and the log says what the machine knows; when they have calmed down, everything is read.
+ * moment no partition is read by two of them, and the log matches the machine's state; when they have calmed down, everything is read.
  */
 class MigrationConvergenceTest {
 

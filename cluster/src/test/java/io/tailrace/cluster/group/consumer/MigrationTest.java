@@ -19,7 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Live groups on their way between the protocols, with members of both; after each test the log must say what the machine knows. */
+/** Live groups on their way between the protocols, with members of both; after each test the log must match the machine's state. */
 class MigrationTest {
 
     private GroupBench bench = new GroupBench();
@@ -94,7 +94,7 @@ class MigrationTest {
     }
 
     @Test
-    void classicMembersKeepWhatTheyHaveWhereTheyCan() {
+    void classicMembersKeepTheirPartitionsWherePossible() {
         List<ClassicConsumer> classic = classicGroup(3);
         List<Set<PartitionId>> before =
                 classic.stream().map(each -> Set.copyOf(each.owned())).toList();

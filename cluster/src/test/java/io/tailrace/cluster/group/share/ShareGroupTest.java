@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What members of a share group say and hear; after each test the log must say what the machine knows. */
+/** Requests and responses of a share group's members; after each test the log must match the machine's state. */
 class ShareGroupTest {
 
     private static final Uuid TOPIC = new Uuid(7, 1);
@@ -136,7 +136,7 @@ class ShareGroupTest {
     }
 
     @Test
-    void membersReadWhatIsPreparedAndNothingElse() {
+    void assignsOnlyPreparedPartitions() {
         topic(2);
         Result first = beat("a", 0);
         assertThat(first.assignment()).isEmpty();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Up to six threads of three processes do whatever they do, in any order, with lost answers, slow revocation, crashes, and more partitions. At
- * every moment no task runs twice, no process has a task twice, and the log, compacted or not, says what the machine knows; when they have
+ * every moment no task runs twice, no process has a task twice, and the log, compacted or not, matches the machine's state; when they have
  * calmed down, every task runs, and has its copies.
  */
 class StreamsConvergenceTest {

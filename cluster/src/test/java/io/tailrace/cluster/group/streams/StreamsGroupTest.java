@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What becomes of a streams group, seen through its requests; after each test the log must say what the machine knows. */
+/** The transitions of a streams group, seen through its requests; after each test the log must match the machine's state. */
 class StreamsGroupTest {
 
     private final StreamsBench bench = new StreamsBench(StreamsGroupSettings.DEFAULT.withInitialDelayMs(0));
@@ -77,7 +77,7 @@ class StreamsGroupTest {
     }
 
     @Test
-    void saysWhatIsMissingUntilTheTopicsAreThere() {
+    void reportsMissingTopicsUntilTheyExist() {
         assertThat(codes(a.beatAndReconcile())).containsExactly(StreamsStatus.Code.MISSING_SOURCE_TOPICS);
         assertThat(bench.group().stateName()).isEqualTo("NotReady");
         bench.topics.topic("text", 2);

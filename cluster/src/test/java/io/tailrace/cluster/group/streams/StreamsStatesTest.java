@@ -49,7 +49,7 @@ final class StreamsStatesTest {
     }
 
     @Test
-    void theDocumentSaysWhatTheMachineDoes() throws IOException {
+    void theStateTableMatchesTheMachine() throws IOException {
         StateTable<Scene> table = new StateTable<>(
                 "generated/streams-group-states.md",
                 """

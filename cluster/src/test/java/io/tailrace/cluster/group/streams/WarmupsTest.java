@@ -112,7 +112,7 @@ class WarmupsTest {
         assertThat(withState(b)).hasSize(1).containsValue(TaskRole.ACTIVE);
     }
 
-    /** The next coordinator knows what is copied, and not how far. */
+    /** The next coordinator knows which tasks are being copied, but not their progress. */
     @Test
     void aCopyGoesOnUnderAnotherCoordinator() {
         joinWithoutCopies(2);

@@ -136,7 +136,7 @@ class AccessIT {
 
     /** The mechanism is found out: alice has a password for one that is not the first. */
     @Test
-    void commandsLogInAndSayWhatIsMissing() throws Exception {
+    void commandsLogInAndNameMissingOptions() throws Exception {
         allow("alice", ResourceType.TOPIC, PatternType.PREFIXED, "typed-", AclOperation.ALL);
         String[] trust = {
             "-X", "ssl.truststore.type=PKCS12",
@@ -155,7 +155,7 @@ class AccessIT {
         assertThat(command("PLAINTEXT", "topics --tls")).contains("leave out --tls");
     }
 
-    /** Its exit code, and what it prints. */
+    /** Returns the exit code and output of a command. */
     private static String command(String listener, String typed, String... more) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(printed, false, UTF_8);
@@ -238,7 +238,7 @@ class AccessIT {
     }
 
     @Test
-    void aUserMayDoWhatRulesAllowAndNothingElse() throws Exception {
+    void aUserMayPerformOnlyOperationsThatRulesAllow() throws Exception {
         broker.topic("orders-eu", 1);
         broker.topic("salaries", 1);
         Map<String, Object> alice = sasl("SASL_SSL", "SCRAM-SHA-256", "alice", "wonderland");
@@ -292,7 +292,7 @@ class AccessIT {
     }
 
     @Test
-    void whatIsForbiddenCountsForOpenConnections() throws Exception {
+    void aDeletedRuleAffectsOpenConnections() throws Exception {
         broker.topic("revoked", 1);
         user("dave", "d");
         allow("dave", ResourceType.TOPIC, PatternType.LITERAL, "revoked", AclOperation.ALL);
@@ -426,9 +426,9 @@ class AccessIT {
     }
 
     @Test
-    void theReactiveClientSaysWhatIsWrongWithItsSettings() {
+    void theReactiveClientNamesWrongSecuritySettings() {
         Vertx vertx = Vertx.vertx();
-        // Two minutes is what a client tries by default; each of these is known to be hopeless much earlier.
+        // A client tries for two minutes by default; each of these is known to be hopeless much earlier.
         Map<String, CompletableFuture<?>> sent = Map.of(
                 "TLS or a login",
                 send(vertx, "SASL_SSL", ClientSecurity.none()),

@@ -77,7 +77,7 @@ class AuditedDayIT {
 
     private final List<Told> expected = new ArrayList<>();
 
-    /** What must be nowhere. */
+    /** Secrets that must not appear anywhere. */
     private final List<String> secrets = new ArrayList<>(List.of(FIRST, SECOND, GUESS, TOKEN_SECRET));
 
     @BeforeEach

@@ -148,7 +148,7 @@ class ConsoleLoginIT {
     }
 
     @Test
-    void aBrowserLogsInElsewhereAndSeesWhatItsGroupsMaySee() throws Exception {
+    void aBrowserLogsInAtTheIssuerAndSeesTheTopicsOfItsGroups() throws Exception {
         issuer.says(claims -> claims.setStringListClaim("groups", "staff", "guests"));
         Browser browser = new Browser();
         HttpResponse<String> console = browser.logIn("mira");

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Visitors of the gateway log in, and may do what the cluster's rules allow them. */
+/** Visitors of the gateway log in, and have the permissions that the cluster's rules give them. */
 class GatewayLoginIT {
 
     @TempDir
@@ -84,7 +84,7 @@ class GatewayLoginIT {
     }
 
     @Test
-    void visitorsSeeWhatTheyMaySee() throws Exception {
+    void visitorsSeeOnlyPermittedTopics() throws Exception {
         HttpResponse<String> topics = get("/v1/topics", "authorization", basic("ada", "löve:lace"));
         assertThat(topics.statusCode()).isEqualTo(200);
         assertThat(topics.body()).contains("\"open\"").doesNotContain("closed");
@@ -122,7 +122,7 @@ class GatewayLoginIT {
     }
 
     @Test
-    void aTokenLetsAPageReadWhatItNames() throws Exception {
+    void aTokenLetsABrowserReadOnlyTheTopicsThatItNames() throws Exception {
         String token = made("{\"topics\":[\"op*\"],\"access\":\"read\"}");
         assertThat(get("/v1/topics", "authorization", "Bearer " + token).body()).contains("\"open\"");
         assertThat(get("/v1/topics?token=" + token).statusCode()).isEqualTo(200);

@@ -50,7 +50,7 @@ public final class Issuer implements AutoCloseable {
     private volatile RsaJsonWebKey key;
     private volatile RsaJsonWebKey shownKey;
 
-    /** What a token that it gives says beside the usual. */
+    /** Adds further claims to the tokens that it issues. */
     private volatile Consumer<JwtClaims> saying = claims -> {};
 
     public Issuer() throws IOException, JoseException {

@@ -152,7 +152,7 @@ class QuotasIT {
             producer.send(new ProducerRecord<>("silent", new byte[500_000])); // the quota of eight minutes
             BrokerFixture.poll(consumer, 1);
         }
-        // Within the quota, were it not for what went before.
+        // Within the quota, but for the earlier traffic.
         assertThat(produce("silent", "silent", 1, 1)).isPositive();
     }
 

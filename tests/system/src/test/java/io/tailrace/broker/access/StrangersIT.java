@@ -138,7 +138,7 @@ class StrangersIT {
     }
 
     /**
-     * Does what a node does until it has to prove itself.
+     * Acts as a node until it has to authenticate.
      *
      * @param asks whether TLS must be announced to the port first
      * @return from where

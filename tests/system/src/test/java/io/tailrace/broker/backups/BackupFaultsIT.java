@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Bad days of a single node's backup: each shows in the status, and a restore saves what is left. */
+/** Bad days of a single node's backup: each shows in the status, and a restore saves the remaining data. */
 final class BackupFaultsIT {
 
     private static final Logger BACKUP_LOG = (Logger) LoggerFactory.getLogger("io.tailrace.broker.backup");

@@ -347,7 +347,7 @@ final class BackupIT {
     }
 
     @Test
-    void namesWhatStandsInTheWayOfARestore() {
+    void explainsWhyARestoreIsRefused() {
         Path unused = dir.resolve("unused");
         assertThat(backups.restore(dir.resolve("old"))).contains("is not empty");
         assertThat(backups.restore(unused, "-o", "backup.secret=not the secret at all"))

@@ -30,7 +30,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** A backup in a directory, and what tests do with it. */
+/** A backup in a directory, and the commands that tests run on it. */
 public record Backups(Path place) {
 
     static final String SECRET = "the secret of the tests";
@@ -78,7 +78,7 @@ public record Backups(Path place) {
                 .getLast();
     }
 
-    /** Runs {@code tailrace restore} for a node with this directory, and returns what it prints, or its error. */
+    /** Runs {@code tailrace restore} for a node with this directory, and returns its output or its error. */
     public String restore(Path data, String... words) {
         List<String> all = new ArrayList<>(List.of("restore", "-o", "log.dirs=" + data));
         if (!List.of(words).contains("--from")) {
@@ -94,7 +94,7 @@ public record Backups(Path place) {
                 + (code == 0 ? "" : error.toString(UTF_8).strip().replaceFirst("^(tailrace: )?", "failed: "));
     }
 
-    /** Runs a command that talks to a cluster, and returns what it prints and its exit code. */
+    /** Runs a command that talks to a cluster, and returns its output and its exit code. */
     public static String command(BrokerFixture node, String... words) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(printed, true, UTF_8);

@@ -34,7 +34,7 @@ abstract class Activity {
         this.seeds = new Random(options.seed() ^ getClass().getName().hashCode());
     }
 
-    /** Creates what the round needs, and starts its clients. */
+    /** Creates the resources of the round, and starts its clients. */
     abstract void begin() throws Exception;
 
     /** Checks the round. The cluster is whole, the writers have ended, and the readers still run. */

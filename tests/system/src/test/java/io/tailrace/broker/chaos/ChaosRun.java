@@ -79,7 +79,7 @@ final class ChaosRun {
     private final List<TopicPartition> partitions = new ArrayList<>();
 
     /**
-     * @param dir for what the nodes print and, if something is found, for the history
+     * @param dir for the nodes' output and, if something is found, for the history
      * @param seconds of faults; starting, mending and the last look come on top
      */
     ChaosRun(Path dir, Site site, List<Fault> faults, long seconds, long seed) {
@@ -98,7 +98,7 @@ final class ChaosRun {
         }
     }
 
-    /** @return the anomalies; what was seen is printed, and kept in {@code dir} if anything forbidden was found */
+    /** @return the anomalies; the observations are printed, and kept in {@code dir} if anything forbidden was found */
     List<Anomaly> run() throws Exception {
         List<Anomaly> anomalies = new ArrayList<>();
         String recoveries = "";
@@ -240,7 +240,7 @@ final class ChaosRun {
         }
     }
 
-    /** The report is what the run is for. */
+    /** The report is the result of the run. */
     private static void say(String line) {
         System.out.println(line);
     }

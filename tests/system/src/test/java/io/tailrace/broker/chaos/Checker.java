@@ -22,12 +22,12 @@ import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The judge: finds in a history what a log must not do. Pure: the same history gives the same anomalies in the same order.
+ * Finds violations of a log's guarantees in a history. Pure: the same history gives the same anomalies in the same order.
  *
  * <p>It knows nothing of brokers. It assumes only that values are unique, that producers were idempotent, and that a producer's
  * sequence is the order of its calls. The final reader must have read every partition completely after the last write.
  *
- * <p>What is <em>known</em> of a partition is a map from offset to the values that acknowledgements and polls showed there.
+ * <p>The <em>known</em> state of a partition is a map from offset to the values that acknowledgements and polls showed there.
  * Offsets may have holes (control batches take some), so only known offsets are ever missed.
  */
 public final class Checker {
@@ -160,7 +160,7 @@ public final class Checker {
         });
     }
 
-    /** What was acknowledged or shown is in the final read; what was shown was sent. */
+    /** Every acknowledged or polled value is in the final read, and every polled value was sent. */
     private void losses(TopicPartition name, Partition it) {
         Set<Long> left = it.finallyRead ? it.finalValues : it.polledValues;
         long end = it.finallyRead ? it.finalEnd : it.known.isEmpty() ? -1 : it.known.lastKey();
@@ -271,7 +271,7 @@ public final class Checker {
         }
     }
 
-    /** What is read of a group's position is not lower than what was acknowledged before the question. */
+    /** A group's fetched offset is not lower than a commit that was acknowledged before the request. */
     private void commits() {
         Map<GroupPartition, List<Commit>> byGroup = new HashMap<>();
         for (Operation operation : history) {
@@ -303,7 +303,7 @@ public final class Checker {
                         + lost.endedMs() + " ms and " + read.offset() + " read at " + read.beganMs() + " ms");
     }
 
-    /** A group starts at the beginning and commits what it was shown: all below its position was shown to a member. */
+    /** A group starts at the beginning and commits only polled records: all below its position was shown to a member. */
     private void groups() {
         Map<Integer, String> groupOf = new HashMap<>();
         Map<GroupPartition, Long> end = new HashMap<>();

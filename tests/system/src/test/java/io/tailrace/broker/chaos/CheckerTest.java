@@ -169,7 +169,7 @@ final class CheckerTest {
     }
 
     @Test
-    void whatFailedAndIsReadIsAPhantom() {
+    void readingAFailedWriteIsAPhantomRead() {
         acknowledged(1);
         sent(1, 101, Outcome.FAILED, -1);
         polled(9, Mode.FINAL, 1, 0, 1);
@@ -253,7 +253,7 @@ final class CheckerTest {
     }
 
     @Test
-    void aGroupThatCommitsPastWhatItWasShownSkips() {
+    void aCommitBeyondTheDeliveredRecordsIsASkip() {
         acknowledged(4);
         polled(1, Mode.SUBSCRIBE, 1, 0, 1);
         committed(1, 2, Outcome.OK);

@@ -81,7 +81,7 @@ final class ChurnActivity extends Activity {
                     throw new TimeoutException(name + " has delivered only " + values);
                 }
                 for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(300))) {
-                    if (offsets.add(record.offset())) { // a rebalance repeats what is not committed
+                    if (offsets.add(record.offset())) { // a rebalance repeats uncommitted records
                         values.add(new String(record.value(), UTF_8));
                     }
                 }

@@ -16,7 +16,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.common.Node;
 
-/** What a cluster says about itself, and the waits for that. */
+/** Reads the status that a cluster reports, and waits for it. */
 record ClusterStatus(SecuredCluster cluster) {
 
     /** Mends the nodes, and waits until all are ready and all replicas are in sync. */

@@ -74,7 +74,7 @@ final class ClusterView implements AutoCloseable {
         }
     }
 
-    /** A node listens once it is registered: what the others say of it may be of its life before. */
+    /** A node listens once it is registered: the other nodes may still describe its previous incarnation. */
     private static boolean serves(InetSocketAddress address) {
         try (Socket socket = new Socket()) {
             socket.connect(address, CONNECT_MS);
@@ -169,7 +169,7 @@ final class ClusterView implements AutoCloseable {
         }
     }
 
-    /** What a group has committed; asked again for a minute. */
+    /** Returns a group's committed offsets, and retries for a minute. */
     Map<TopicPartition, OffsetAndMetadata> committed(String group) throws InterruptedException {
         ExecutionException last = null;
         for (int attempt = 0; attempt < 15; attempt++) {

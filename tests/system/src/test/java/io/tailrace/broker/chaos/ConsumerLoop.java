@@ -28,7 +28,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
-/** Reads all partitions, alone by assignment or as a member of a group, and commits what it has read about once a second. */
+/** Reads all partitions, alone by assignment or as a member of a group, and commits its position about once a second. */
 final class ConsumerLoop extends ClientLoop {
 
     private static final AtomicInteger CONSUMERS = new AtomicInteger();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
- * Nodes that know one name, as that of a headless service: each has a network of its own and the same ports, and a file says what the name stands for, as
+ * Nodes that know one name, as that of a headless service: each has a network of its own and the same ports, and a file resolves the name, as
  * DNS would. Needs root.
  */
 @ResourceLock(RootSite.NETWORK)

@@ -296,7 +296,7 @@ final class EverythingRun {
         longestFaultMs = 0;
     }
 
-    /** Stops retention, waits for a verified point, and returns what that point must have. */
+    /** Stops retention, waits for a verified point, and returns the expected contents of that point. */
     private Map<String, Object> lastBackup(SecuredCluster cluster, List<Activity> activities) throws Exception {
         for (String topic : topics(cluster)) {
             cluster.configure(ConfigResource.Type.TOPIC, topic, Map.of("retention.ms", "-1"));

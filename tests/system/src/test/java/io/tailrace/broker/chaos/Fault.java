@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Classes of what can go wrong. On the command line in lower case with hyphens. */
+/** Kinds of faults. On the command line in lower case with hyphens. */
 enum Fault {
     /** {@code kill -9} of one node, which starts again. */
     KILL(Needs.NOTHING),
@@ -30,9 +30,9 @@ enum Fault {
     SLOW_DISK(Needs.DISKS),
     /** A disk without room. */
     FULL_DISK(Needs.DISKS),
-    /** One node dies and loses what it had not synced. */
+    /** One node dies and loses its unsynced writes. */
     POWER_CUT(Needs.DISKS),
-    /** All nodes die at once and lose what they had not synced. */
+    /** All nodes die at once and lose their unsynced writes. */
     POWER_CUT_ALL(Needs.DISKS);
 
     private enum Needs {

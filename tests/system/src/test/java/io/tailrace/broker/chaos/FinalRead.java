@@ -71,7 +71,7 @@ record FinalRead(String bootstrap, List<TopicPartition> partitions, History hist
                 }
                 polls.add(new Poll(0, Mode.FINAL, 0, history.nowMs(), List.copyOf(seen)));
             }
-            polls.forEach(history::add); // all or nothing: what a broken look did not get to is not lost
+            polls.forEach(history::add); // all or nothing: records that a failed read did not reach are not lost
         } catch (org.apache.kafka.common.KafkaException broken) {
             throw new IllegalStateException("the final reader cannot read: " + broken, broken);
         }

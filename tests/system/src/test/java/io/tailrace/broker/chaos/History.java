@@ -144,7 +144,7 @@ public final class History {
                 .toList();
     }
 
-    /** For people: what was broken and mended, and how clients fell out. */
+    /** For people: faults and repairs, and how clients fell out. */
     synchronized void note(String event) {
         events.add(nowMs() + " ms: " + event);
     }
@@ -157,7 +157,7 @@ public final class History {
         return List.copyOf(events);
     }
 
-    /** @return what was acknowledged from that time on */
+    /** @return the number of acknowledged records from that time on */
     synchronized long acknowledgedSince(long sinceMs) {
         long count = 0;
         for (int i = operations.size() - 1; i >= 0; i--) {

@@ -16,7 +16,7 @@ import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
-/** A long run forgets what retention has deleted, without hiding a loss. Record N is sent at N ms, and has the offset N. */
+/** A long run forgets the records that retention has deleted, without hiding a loss. Record N is sent at N ms, and has the offset N. */
 final class HistoryTest {
 
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);

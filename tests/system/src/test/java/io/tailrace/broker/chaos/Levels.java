@@ -104,7 +104,7 @@ final class Levels {
                 .mapToLong(it -> Long.parseLong(it.group(1)))
                 .sum();
         sample.put(Gauge.HEAP_KB, (number(printed, "(?m)^Total +\\d+ +(\\d+)") - fillerBytes) / 1_024);
-        // Unlike the JVM's buffer pools, this category includes what Netty allocates by itself.
+        // Unlike the JVM's buffer pools, this category includes the memory that Netty allocates by itself.
         sample.put(Gauge.DIRECT_KB, number(printed, "Other \\(reserved=\\d+KB, committed=(\\d+)KB"));
         sample.put(Gauge.THREADS, ClusterStatus.metric(metrics, "jvm_threads_live_threads"));
         sample.put(Gauge.FILES, otherFiles);

@@ -14,10 +14,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.FileLogInputStream;
 import org.apache.kafka.common.record.internal.FileRecords;
 
-/** Compares what stopped nodes have on disk, batch by batch, read with Kafka's own classes. */
+/** Compares the logs of stopped nodes, batch by batch, read with Kafka's own classes. */
 final class LogComparison {
 
-    /** What two replicas must have in common of a batch. */
+    /** The fields of a batch that two replicas must agree on. */
     private record Batch(long lastOffset, int leaderEpoch, long checksum, boolean valid) {}
 
     private LogComparison() {}

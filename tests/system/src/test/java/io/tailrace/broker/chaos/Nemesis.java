@@ -64,7 +64,7 @@ final class Nemesis {
         }
     }
 
-    /** Everything works again, and what has died is started. */
+    /** Repairs all faults, and restarts dead nodes. */
     void mend() throws IOException {
         site.healWires();
         for (int node = 1; node <= cluster.size(); node++) {
@@ -119,7 +119,7 @@ final class Nemesis {
         }
     }
 
-    /** What was done so far, by class. */
+    /** Returns the faults so far, by kind. */
     FaultTally tally() {
         return tally;
     }
@@ -138,7 +138,7 @@ final class Nemesis {
     private void inflict(Fault fault) throws Exception {
         int node = target();
         if (fault != Fault.CORRUPT && fault != Fault.ROLLING) {
-            tally.count(fault); // those two count what they do
+            tally.count(fault); // those two count their own faults
         }
         switch (fault) {
             case KILL -> kill(node);
@@ -186,7 +186,7 @@ final class Nemesis {
     private void pause(int node) throws Exception {
         history.note("pause node " + node);
         cluster.pause(node);
-        // Sometimes another dies meanwhile: what is left is less than the topic's least.
+        // Sometimes another dies meanwhile: fewer replicas remain than the topic's minimum.
         if (random.nextInt(4) == 0) {
             rest(1_000, 7_000);
             int other = nodes().stream().filter(it -> it != node).findFirst().orElseThrow();
@@ -328,8 +328,8 @@ final class Nemesis {
     }
 
     /**
-     * What is spoiled on one node must be had from another: rot elsewhere is waited for until it is gone. SegmentCorruption on the same node may come to rot, and
-     * at times there is more than one segment of it.
+     * Another node must have an intact copy, so this first waits until corruption elsewhere is repaired. SegmentCorruption on the same node may come
+     * to rot, and at times there is more than one segment of it.
      */
     private void corrupt(int node) throws Exception {
         Path data = site.places().get(node - 1).data();

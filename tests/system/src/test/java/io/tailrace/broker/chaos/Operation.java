@@ -7,7 +7,7 @@ import org.apache.kafka.common.TopicPartition;
 /** One thing that a client did. Times are milliseconds since the run began, of one clock for all clients. */
 public sealed interface Operation {
 
-    /** What the client knows of how it ended. */
+    /** The outcome as the client saw it. */
     enum Outcome {
         /** Acknowledged. */
         OK,

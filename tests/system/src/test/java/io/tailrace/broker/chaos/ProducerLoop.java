@@ -105,7 +105,7 @@ final class ProducerLoop extends ClientLoop {
                 rest(1 + random.nextInt(Math.max(1, 2_000 / perSecond)));
             }
         } finally {
-            // Some die with what they have in hand, and some finish it.
+            // Some producers abandon their records in flight, and some finish sending them.
             producer.close(random.nextBoolean() ? Duration.ZERO : Duration.ofSeconds(25));
         }
     }

@@ -116,7 +116,7 @@ final class Referee {
     /**
      * Waits for as long as there is progress, so that a slow machine does not fail the run.
      *
-     * @param missing describes what is still missing, or returns an empty text. Each new description counts as progress
+     * @param missing describes the unmet condition, or returns an empty text. Each new description counts as progress
      * @throws IllegalStateException if the wait makes no progress
      */
     void await(String what, Callable<String> missing) throws InterruptedException {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What container platforms do to nodes: they remove them without notice, and start them again with old or wrong volumes. */
+/** Container platforms remove nodes without notice, and start them again with old or wrong volumes. */
 @Tag("cluster")
 class RemovedNodesIT {
 

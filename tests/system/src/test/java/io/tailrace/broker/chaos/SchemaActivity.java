@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Registers and deletes schemas at any node. No id is assigned twice, and all nodes serve what was acknowledged. */
+/** Registers and deletes schemas at any node. No id is assigned twice, and all nodes serve the acknowledged schemas. */
 final class SchemaActivity extends Activity {
 
     private static final int MAX_SUBJECTS = 10;

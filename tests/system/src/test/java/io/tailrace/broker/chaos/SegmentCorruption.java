@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.FileLogInputStream;
 import org.apache.kafka.common.record.internal.FileRecords;
 
-/** Bytes of a closed segment that are not what was written, as a disk may spoil them. It is remembered what they were, and what they became. */
+/** Bytes of a closed segment that were changed, as a disk may corrupt them. Keeps both the original and the corrupt bytes. */
 final class SegmentCorruption {
 
     private static final int BLOCK_BYTES = 4_096;
@@ -92,8 +92,8 @@ final class SegmentCorruption {
     }
 
     /**
-     * Whether what was spoiled is not there any more: it is gone, or has been copied from another replica, or is about to be, or was never
-     * committed, and something else stands in its place.
+     * Returns true once the corrupt bytes are gone: they were deleted, were or are about to be copied from another replica, or were never
+     * committed and have been overwritten.
      */
     boolean isGone() throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "r")) {

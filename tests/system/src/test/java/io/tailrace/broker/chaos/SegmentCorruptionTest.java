@@ -43,14 +43,14 @@ final class SegmentCorruptionTest {
     }
 
     @Test
-    void findsWhatIsClosedAndNothingElse() throws IOException {
+    void findsOnlyClosedSegments() throws IOException {
         assertThat(SegmentCorruption.closedSegments(data, "t")).containsExactly(segment);
         assertThat(SegmentCorruption.closedSegments(data.resolve("nowhere"), "t"))
                 .isEmpty();
     }
 
     @Test
-    void isThereUntilTheFileIsWhatItWasOrGone() throws IOException {
+    void lastsUntilTheFileIsRestoredOrDeleted() throws IOException {
         byte[] sound = Files.readAllBytes(segment);
         for (int seed = 0; seed < 100; seed++) {
             SegmentCorruption rot = SegmentCorruption.spoil(segment, new Random(seed));
@@ -68,7 +68,7 @@ final class SegmentCorruptionTest {
         assertThat(rot.isGone()).isTrue();
     }
 
-    /** What was not committed is cut off when the node comes back, spoiled or not. */
+    /** Uncommitted records are truncated when the node comes back, corrupt or not. */
     @Test
     void isGoneWhereSomethingElseWasWritten() throws IOException {
         for (int seed = 0; seed < 100; seed++) {

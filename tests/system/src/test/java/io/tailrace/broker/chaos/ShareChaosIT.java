@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two share groups while nodes are killed and held, and while their members die: what was accepted does not come again, what was not is not lost, and
- * each record that was rejected is among the dead letters once. In one of them records of a key come in order.
+ * Two share groups while nodes are killed and held, and while their members die: accepted records are not delivered again, other records are not
+ * lost, and each record that was rejected is among the dead letters once. In one of them records of a key come in order.
  */
 @Tag("share-groups")
 class ShareChaosIT {
@@ -165,7 +165,7 @@ class ShareChaosIT {
             while (history.nowMs() < deadlineMs && !faults(cluster.bootstrap()).isEmpty()) {
                 TimeUnit.SECONDS.sleep(1);
             }
-            // What is to come again in spite of all does so when locks end.
+            // Any wrong redelivery would happen when the locks expire.
             TimeUnit.SECONDS.sleep(LOCK_S + 2);
         } finally {
             nemesis.mend();
@@ -208,7 +208,7 @@ class ShareChaosIT {
         return new String(headers.lastHeader("__dlq.errors." + what).value(), StandardCharsets.UTF_8);
     }
 
-    /** Notes what is acknowledged. */
+    /** Writes records, and notes the acknowledged ones. */
     private final class Writer extends ClientLoop {
 
         private final String bootstrap;

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What became of each record of one partition in a share group, and what must not have. Safe from any thread. */
+/** Tracks the outcome of each record of one partition in a share group, and finds forbidden outcomes. Safe from any thread. */
 final class ShareLedger {
 
     /** Answers to one record whose end is known, and whether one was sent of which it is not. */
@@ -53,7 +53,7 @@ final class ShareLedger {
     }
 
     /**
-     * What is wrong.
+     * Returns the violations.
      *
      * @param written offsets that have a record
      * @param letters offsets that the dead letters name

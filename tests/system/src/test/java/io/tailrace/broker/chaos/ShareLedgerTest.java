@@ -21,14 +21,14 @@ class ShareLedgerTest {
     }
 
     @Test
-    void findsWhatComesAgain() {
+    void findsRecordsAcceptedTwice() {
         ledger.accepted(0);
         ledger.accepted(0);
         assertThat(ledger.faults(List.of(0L), List.of())).hasSize(1);
     }
 
     @Test
-    void findsWhatIsOutOfOrder() {
+    void findsRecordsOutOfOrder() {
         assertThat(ledger.isLate("a", 1)).isFalse();
         assertThat(ledger.isLate("b", 0)).isFalse();
         assertThat(ledger.isLate("a", 1)).as("again").isFalse();
@@ -38,7 +38,7 @@ class ShareLedgerTest {
     }
 
     @Test
-    void findsWhatIsLost() {
+    void findsLostRecords() {
         assertThat(ledger.faults(List.of(0L), List.of())).hasSize(1);
     }
 

@@ -5,14 +5,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.TimeUnit;
 
-/** Commands of the operating system, for what Java has no words for: networks, mounts, frozen file systems. */
+/** Commands of the operating system, for things that Java has no API for: networks, mounts, frozen file systems. */
 final class Shell {
 
     private static final long PATIENCE_S = 60;
 
     private Shell() {}
 
-    /** Runs a command to its end. Throws with what it printed if it does not end well. */
+    /** Runs a command to its end. Throws with its output if it fails. */
     static String run(String... command) {
         try {
             Process process =

@@ -4,7 +4,7 @@ package io.tailrace.broker.chaos;
 import io.tailrace.broker.ClusterProcesses.Place;
 import java.util.List;
 
-/** Where a cluster runs, and what of it can be broken from outside the processes. Nodes are numbered from 1. */
+/** Where a cluster runs, and the parts of it that can be broken from outside the processes. Nodes are numbered from 1. */
 interface Site extends AutoCloseable {
 
     /** In place of a node: the machine that the clients are on. */

@@ -20,8 +20,8 @@ import org.apache.kafka.common.serialization.ByteBufferSerializer;
 import org.apache.kafka.common.serialization.VoidSerializer;
 
 /**
- * Writes transactions over several partitions, and takes back one in four. The transactional id outlives the producer objects: each new one ends what the one before has left open.
- * An id whose name says so gets producers that speak the protocol with one epoch for all their transactions.
+ * Writes transactions over several partitions, and takes back one in four. The transactional id outlives the producer objects: each new one ends the
+ * open transaction of its predecessor. An id whose name says so gets producers that speak the protocol with one epoch for all their transactions.
  */
 final class TransactionLoop extends ClientLoop {
 
@@ -69,7 +69,7 @@ final class TransactionLoop extends ClientLoop {
         return transactionalId.contains(ONE_EPOCH) ? OneEpochProducer.of(producer) : producer;
     }
 
-    /** Ends what the last producer of that id has left open. */
+    /** Ends the open transaction of the last producer with that id. */
     static void settle(String bootstrap, String transactionalId) {
         settle(ProducerLoop.config(bootstrap), transactionalId);
     }
@@ -97,7 +97,7 @@ final class TransactionLoop extends ClientLoop {
         }
     }
 
-    /** Throws what went wrong, which is the end of the producer. */
+    /** Throws on any failure, which ends the producer. */
     private int transaction(KafkaProducer<Void, ByteBuffer> producer, int id, long sequence) throws Exception {
         producer.beginTransaction();
         List<Written> written = new ArrayList<>();

@@ -77,7 +77,7 @@ class ClusterIT {
                 .all());
     }
 
-    /** What coordinators keep outlives any one node. */
+    /** The coordinators' state outlives any one node. */
     private void assertCoordinatorTopicsAreComplete(Admin admin) throws Exception {
         for (String topic : List.of("__consumer_offsets", "__transaction_state")) {
             assertThat(ClusterProcesses.describe(admin, topic).partitions())
@@ -161,7 +161,7 @@ class ClusterIT {
     }
 
     @Test
-    void oneNodeBecomesThreeWithoutLosingWhatItHas() throws Exception {
+    void oneNodeBecomesThreeWithoutLosingData() throws Exception {
         // Alone, without a cluster setting.
         cluster.start(1, "cluster.listener", "", "cluster.secret", "", "controller.quorum.bootstrap.servers", "");
         String clusterId;

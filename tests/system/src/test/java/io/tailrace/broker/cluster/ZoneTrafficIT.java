@@ -329,7 +329,7 @@ final class ZoneTrafficIT {
         return LAYOUT.substring(node - 1, node);
     }
 
-    /** Returns what the open sockets of the nodes have received from nodes in other racks. */
+    /** Returns the bytes that the open sockets of the nodes have received from nodes in other racks. */
     private static long bytesBetweenNodes(ZonedCluster cluster) throws IOException {
         Map<String, String> racksByPid = new HashMap<>();
         ProcessHandle.current().descendants().forEach(process -> {

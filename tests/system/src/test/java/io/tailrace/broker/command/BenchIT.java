@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code tailrace bench} as one types it. What it finds is not judged here. */
+/** {@code tailrace bench} as one types it. Its results are not judged here. */
 @Tag("cluster")
 class BenchIT {
 
@@ -71,7 +71,7 @@ class BenchIT {
     }
 
     @Test
-    void saysWhatIsWrongWithAnOption() throws Exception {
+    void explainsAnInvalidOption() throws Exception {
         assertThat(bench("--peer", "nowhere.jar")).startsWith("2: ").contains("there is no", "nowhere.jar");
         assertThat(bench("--only", "nothing")).startsWith("2: ").contains("no workload 'nothing'; there are start,");
     }

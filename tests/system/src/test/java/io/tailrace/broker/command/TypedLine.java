@@ -64,7 +64,7 @@ public final class TypedLine {
         return printed.toString(UTF_8).lines().toList();
     }
 
-    /** Returns what the command has written to standard error so far. */
+    /** Returns the text that the command has written to standard error so far. */
     public String complaints() {
         return complaints.toString(UTF_8);
     }

@@ -27,7 +27,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * The dependency rules of docs/architecture.md that Maven cannot enforce: which packages may know which, and what pure code may not touch.
+ * The dependency rules of docs/architecture.md that Maven cannot enforce: which packages may know which, and the APIs that pure code must not use.
  *
  * <p>Runs in the module that sees all others. The rules are checked from ordinary tests: ArchUnit's own engine finds none on JUnit 6, and
  * passes.

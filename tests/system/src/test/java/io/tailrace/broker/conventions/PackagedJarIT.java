@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a node loads from {@code tailrace.jar} and the jars beside it, as Maven has packaged them. */
+/** The code that a node loads from {@code tailrace.jar} and the jars beside it, as Maven has packaged them. */
 @Tag("smoke")
 class PackagedJarIT {
 

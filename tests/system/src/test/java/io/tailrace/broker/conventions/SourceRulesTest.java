@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Rules for the source that no compiler knows, in place of a large style checker. Each failure names the file, the line and what to write instead.
+ * Rules for the source that no compiler knows, in place of a large style checker. Each failure names the file, the line and the replacement.
  */
 final class SourceRulesTest {
 
@@ -26,7 +26,7 @@ final class SourceRulesTest {
 
     private static final List<Source> SOURCES = Sources.all();
 
-    /** What is not written, where, and what is written instead. */
+    /** A forbidden pattern, the files that it applies to, and its replacement. */
     private record Ban(Pattern what, Predicate<Source> where, String instead) {
 
         static Ban of(String what, Predicate<Source> where, String instead) {
@@ -81,7 +81,7 @@ final class SourceRulesTest {
     }
 
     @Test
-    void everyPackageSaysWhatItIsFor() {
+    void everyPackageHasAPackageInfo() {
         Set<String> packages = SOURCES.stream()
                 .filter(MAIN)
                 .filter(source -> !source.path().endsWith("/module-info.java")) // it is in no package
@@ -142,7 +142,7 @@ final class SourceRulesTest {
                 .isEmpty();
     }
 
-    /** Code in the first column of the troubleshooting page quotes a log line or an error, with {@code ...} for what varies. */
+    /** Code in the first column of the troubleshooting page quotes a log line or an error, with {@code ...} for the variable parts. */
     @Test
     void quotedLogLinesExist() {
         Pattern firstCell = Pattern.compile("^\\|([^|]+)\\|.*");

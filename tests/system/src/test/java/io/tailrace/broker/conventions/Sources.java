@@ -39,7 +39,7 @@ final class Sources {
 
     private Sources() {}
 
-    /** Every text file but what a build makes. */
+    /** Returns every text file except build output. */
     static List<Source> all() {
         List<Source> sources = new ArrayList<>();
         try {

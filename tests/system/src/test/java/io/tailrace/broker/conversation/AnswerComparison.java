@@ -12,11 +12,11 @@ import java.util.Set;
 /**
  * Compares two answers in plain form, field by field.
  *
- * <p>Elements of an array are matched by what they are called. Which ones are there is one field of its own; it is named as the array.
+ * <p>Elements of an array are matched by their names. Which ones are there is one field of its own; it is named as the array.
  */
 final class AnswerComparison {
 
-    /** The first of these that an element has is what it is called by. */
+    /** The first of these that an element has is its name. */
     private static final List<String> CALLED_BY = List.of(
             "name",
             "topic",
@@ -155,7 +155,7 @@ final class AnswerComparison {
         return called;
     }
 
-    /** What an element of an array is called by; a rule of access by all it says, and what rules are about by its kind too. */
+    /** Returns the name of an array's element. That of an access rule has all its fields, and that of a rule's resource includes its type. */
     static String name(Object element) {
         if (element instanceof Map<?, ?> fields) {
             if (fields.containsKey("permission_type")) {
@@ -174,7 +174,7 @@ final class AnswerComparison {
         return String.valueOf(element);
     }
 
-    /** What was read from a file has lost the width of its numbers. */
+    /** A value that was read from a file has lost the width of its numbers. */
     private static Object plain(Object value) {
         return value instanceof Number number ? String.valueOf(number.doubleValue()) : value;
     }

@@ -20,7 +20,7 @@ final class AnswerComparisonTest {
     }
 
     @Test
-    void elementsAreMatchedByWhatTheyAreCalled() {
+    void matchesElementsByName() {
         assertThat(differences(
                         Map.of("topics", List.of(topic("a", 0), topic("b", 3))),
                         Map.of("topics", List.of(topic("b", 0), topic("c", 0)))))

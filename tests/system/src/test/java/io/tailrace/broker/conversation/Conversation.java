@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * What a client says to a broker, all of it drawn from one seed.
+ * The requests of a client to a broker, all drawn from one seed.
  *
  * @param prefix this conversation's names begin with it, so that others may go on at the same time
  */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** What an ordinary client would write into each field, by its name. */
+/** The value that an ordinary client would write into each field, by its name. */
 final class Defaults {
 
     /** A consumer's subscription to a topic {@code a}, as its assignor writes it. */

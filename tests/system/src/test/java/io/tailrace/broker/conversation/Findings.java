@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** What differed in many conversations, by API and field. */
+/** The differences in many conversations, by API and field. */
 final class Findings {
 
     private static final int LONGEST = 400;
@@ -36,7 +36,7 @@ final class Findings {
         }
     }
 
-    /** @return what this conversation shows: differences that are known, and whether there are others */
+    /** @return the known differences in this conversation, and whether there are others */
     Set<String> add(Conversation conversation, List<Map<String, Object>> expected, List<Map<String, Object>> actual) {
         Set<String> shown = new HashSet<>();
         conversations++;

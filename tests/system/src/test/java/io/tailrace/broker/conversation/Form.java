@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.types.Type;
  */
 final class Form {
 
-    /** A slip here would make the broker wait, slow down its clients, or touch what belongs to other conversations. */
+    /** A slip here would make the broker wait, slow down its clients, or touch the resources of other conversations. */
     private static final Set<String> NO_SLIPS = Set.of(
             "max_wait_ms",
             "duration_filter",
@@ -107,7 +107,7 @@ final class Form {
         return null;
     }
 
-    /** A struct given as a map is filled in; one given as a plain value is what it is called by: its name, its id, its index. */
+    /** A struct given as a map is filled in; one given as a plain value is its key: its name, its id, its index. */
     private Object told(Type type, String path, Object told) {
         if (!(type instanceof Schema schema)) {
             return told;

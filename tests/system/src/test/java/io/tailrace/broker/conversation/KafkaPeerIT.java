@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Holds many conversations with Apache Kafka and with a node of ours: {@code mvn verify -Pkafka-peer -Dconversations=10000 -Dtailrace.seed=1}, or
  * {@code -Dseeds=17,42} for these alone.
  *
- * <p>What differs is written to {@code target/conversations.txt}, and all that Kafka answered to {@code target/kafka-answers.txt}, for {@link
+ * <p>The differences are written to {@code target/conversations.txt}, and all that Kafka answered to {@code target/kafka-answers.txt}, for {@link
  * RecordedConversationsIT}. A conversation with a difference that has no reason is in {@code target/conversations/} with the answers of both.
  */
 @Tag("kafka-peer")
@@ -51,7 +51,7 @@ final class KafkaPeerIT {
     /** Many answers are alike. */
     private final Map<Map<String, Object>, Map<String, Object>> distinct = new HashMap<>();
 
-    /** What is worth to be recorded: conversations that show nothing but what is explained, and what they show. */
+    /** Candidates for the recording: conversations with only known differences, and those differences. */
     private final Map<Conversation, Set<String>> explained = new LinkedHashMap<>();
 
     @Test

@@ -9,13 +9,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** What differs from Apache Kafka on purpose, or without harm, and why. */
+/** Intended or harmless differences from Apache Kafka, with their reasons. */
 final class KnownDifferences {
 
     /**
      * One reason, for one or more fields.
      *
-     * @param what all of {@code API field: Kafka's value / ours}
+     * @param what matches all of {@code API field: Kafka's value / ours}
      * @param seldom whether only a long run shows it for certain: it depends on how soon the disk is done, or on a rare slip
      * @param leavesTraces whether the brokers hold different things from there on, so that the rest of the conversation can't be compared
      */
@@ -319,7 +319,7 @@ final class KnownDifferences {
         return ALL.stream().filter(it -> it.what.matcher(text).matches()).findFirst();
     }
 
-    /** What makes a difference harmless that would not be elsewhere. */
+    /** Returns the circumstances that make a difference harmless in this step only. */
     private static String circumstances(Conversation conversation, int at) {
         Map<String, Object> asked = conversation.steps().get(at).message();
         List<Step> before = conversation.steps().subList(0, at);

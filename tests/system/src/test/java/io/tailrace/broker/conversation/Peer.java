@@ -21,14 +21,14 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 /** Runs one conversation with one broker, over sockets, and returns the responses. */
 final class Peer implements AutoCloseable {
 
-    /** In place of an answer, the field that says what happened. */
+    /** In place of an answer, the field that gives the outcome. */
     static final String OUTCOME = "outcome";
 
     private static final int PATIENCE_MS = 10_000;
     private static final int TRIES = 40;
     private static final long PAUSE_NS = 15_000_000;
 
-    /** What Kafka answers while it is at work: no leader yet, load in progress, not available, concurrent transactions. */
+    /** The errors that Kafka returns while it is busy: no leader yet, load in progress, not available, concurrent transactions. */
     private static final Set<Object> AT_WORK = Set.of((short) 6, (short) 14, (short) 15, (short) 51);
 
     /** Unlike the other errors, that of a loading coordinator always ends. It is retried for a minute. */

@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * The answers of one conversation without what two brokers can't have in common: ids, times, addresses and the wording of errors.
+ * The answers of one conversation without the values that differ between any two brokers: ids, times, addresses and the wording
+ * of errors.
  *
  * <p>A value that a broker generated is named after the step that first returned it. So a value that only one of two brokers
  * returns shifts no other name. Elements that belong to other conversations are left out.
@@ -124,7 +125,7 @@ final class PlainForm {
         return told instanceof String text ? text(text) : told;
     }
 
-    /** Elements stand in the order of what they are called by: Kafka's own order is most often that of a hash table. */
+    /** Elements stand in the order of their names: Kafka's own order is most often that of a hash table. */
     private String place(Object element) {
         String called = AnswerComparison.name(element);
         return names.getOrDefault(called, called);

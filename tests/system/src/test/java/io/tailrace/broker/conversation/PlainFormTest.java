@@ -58,7 +58,7 @@ final class PlainFormTest {
     }
 
     @Test
-    void whatBelongsToOtherConversationsGoes() {
+    void dropsTheTopicsOfOtherConversations() {
         List<Object> topics =
                 List.of(Map.of("name", "c71-a"), Map.of("name", "c7-b"), Map.of("name", "c7-a"), Map.of("name", "__x"));
         assertThat(plain(1, "topics", topics))

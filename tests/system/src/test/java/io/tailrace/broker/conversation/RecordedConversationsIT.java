@@ -27,7 +27,7 @@ final class RecordedConversationsIT {
     Path dir;
 
     @Test
-    void answersAreKafkasButForWhatDiffersOnPurpose() throws Exception {
+    void answersMatchKafkasExceptForKnownDifferences() throws Exception {
         Recording recording =
                 Recording.parse(Files.readString(Path.of(System.getProperty("recording", RECORDING.toString()))));
         List<Recorded> recorded = recording.conversations();

@@ -44,7 +44,7 @@ record Recording(Versions versions, List<Recorded> conversations) {
         return ORIGIN + "versions " + versions + "\n" + String.join("\n", answers.keySet()) + "\n" + seeds;
     }
 
-    /** What a recorded conversation shows: each version of each API, and each error that it answers. */
+    /** Returns the coverage of a recorded conversation: each version of each API, and each error that it answers. */
     static Set<String> covers(Conversation conversation, List<Map<String, Object>> answers) {
         Set<String> covered = new HashSet<>();
         for (int i = 0; i < answers.size(); i++) {

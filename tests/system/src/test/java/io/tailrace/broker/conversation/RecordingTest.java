@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class RecordingTest {
 
     @Test
-    void textShowsWhatWasRecorded() {
+    void aRecordingSurvivesARoundTripThroughText() {
         Versions versions = Versions.parse("3:0-13 18:0-5");
         Map<String, Object> ordinary = Map.of("topics", List.of(Map.of("name", "~ü \n\"a\"", "error_code", 3)));
         Map<String, Object> silence = Map.of(Peer.OUTCOME, "no answer");

@@ -22,7 +22,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  *
  * @param producer whether the batch names the producer that the broker made last
  * @param sequence of its first record; for a producer
- * @param fault what is wrong with it
+ * @param fault its defect
  */
 record SentBatch(
         int count, CompressionType compression, boolean producer, boolean transactional, int sequence, Fault fault) {
@@ -32,7 +32,7 @@ record SentBatch(
 
     private static final int CRC_AT = 17;
 
-    /** What a batch may suffer from. */
+    /** The defects that a batch may have. */
     enum Fault {
         NONE,
         WRONG_CHECKSUM,
@@ -124,7 +124,7 @@ record SentBatch(
         return (Number) resolve.apply(new Learned(name, 0));
     }
 
-    /** What a broker sent, batch by batch. */
+    /** Describes the records that a broker sent, batch by batch. */
     static Object read(BaseRecords sent) {
         List<Object> batches = new ArrayList<>();
         for (RecordBatch batch : ((MemoryRecords) sent).batches()) {

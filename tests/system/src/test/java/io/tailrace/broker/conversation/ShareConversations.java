@@ -23,7 +23,7 @@ import static org.apache.kafka.common.protocol.ApiKeys.WRITE_SHARE_GROUP_STATE;
 import java.util.List;
 import java.util.Map;
 
-/** About share groups: their members, their offsets, and what becomes of records. */
+/** About share groups: their members, their offsets, and the states of records. */
 final class ShareConversations {
 
     private static final String FIRST = "AAAAAAAAAAAAAAAAAAAAAQ";
@@ -94,7 +94,7 @@ final class ShareConversations {
         talk.ask(DELETE_GROUPS);
     }
 
-    /** A member gets records, and says what became of them. */
+    /** A member gets records, and acknowledges them. */
     static void records(Talk talk) {
         talk.askWell(
                 INCREMENTAL_ALTER_CONFIGS,
@@ -166,7 +166,7 @@ final class ShareConversations {
         return all;
     }
 
-    /** What nodes say to each other about share-partitions. */
+    /** The requests between nodes about share-partitions. */
     static void states(Talk talk) {
         String key = talk.one("~g:" + FIRST + ":0", "~g:" + FIRST, "~g");
         talk.ask(FIND_COORDINATOR, "key_type", 2, "key", key, "coordinator_keys", List.of(key));

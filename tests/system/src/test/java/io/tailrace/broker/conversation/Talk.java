@@ -36,7 +36,7 @@ final class Talk {
         return this;
     }
 
-    /** @param pairs what an ordinary request would not say: {@link Defaults} */
+    /** @param pairs the fields that differ from the {@link Defaults} */
     void ask(ApiKeys api, Object... pairs) {
         Versions.Range range = versions.of(api);
         boolean inTransaction = api != ApiKeys.PRODUCE || List.of(pairs).contains("transactional_id");

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** About topics: what there is, how it is placed and how it is set. */
+/** About topics: their metadata, placement and settings. */
 final class TopicConversations {
 
     private static final String[][] SETTINGS = {

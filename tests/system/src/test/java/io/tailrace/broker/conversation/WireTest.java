@@ -12,7 +12,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.types.Schema;
 import org.junit.jupiter.api.Test;
 
-/** What is filled in and written is what Kafka's own classes read. */
+/** Kafka's own classes read the same values that were filled in and written. */
 final class WireTest {
 
     private static OffsetCommitRequestData commit(int version, Object... pairs) {

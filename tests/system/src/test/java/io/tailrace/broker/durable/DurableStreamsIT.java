@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the conformance suite does not cover: conditional writes, the topic behind the streams, lists and limits. */
+/** Behaviour that the conformance suite does not cover: conditional writes, the topic behind the streams, lists and limits. */
 @Timeout(300)
 final class DurableStreamsIT {
 
@@ -305,7 +305,7 @@ final class DurableStreamsIT {
     }
 
     @Test
-    void saysWhatItDoesNotSupport() throws Exception {
+    void reportsUnsupportedFeatures() throws Exception {
         assertThat(streams.put("fork", TEXT, "", "stream-forked-from", "/v1/stream/x")
                         .statusCode())
                 .isEqualTo(501);

@@ -242,7 +242,7 @@ final class StreamKillsIT {
         return process;
     }
 
-    /** Returns what follows the event's name, in each line of a program that reports this event. */
+    /** Returns the text after the event's name, in each line of a program that reports this event. */
     private List<String> lines(String program, String event) throws IOException {
         return Files.readAllLines(dir.resolve(program + ".out")).stream()
                 .filter(line -> line.startsWith(event + " "))

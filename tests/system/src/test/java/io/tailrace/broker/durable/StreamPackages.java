@@ -63,7 +63,7 @@ public final class StreamPackages {
         return PYTHON + "/bin/python";
     }
 
-    /** Installs the packages if necessary. Test classes run at the same time, and npm first deletes what is there. */
+    /** Installs the packages if necessary. Test classes run at the same time, and npm first deletes the installed ones. */
     public static synchronized void install() throws IOException, InterruptedException {
         Path installed = DIR.resolve("node_modules/.package-lock.json");
         if (!Files.exists(installed)

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node with an authorizer refuses to serve. */
+/** The requests that a node with an authorizer refuses to serve. */
 @Timeout(300)
 final class StreamRulesIT {
 

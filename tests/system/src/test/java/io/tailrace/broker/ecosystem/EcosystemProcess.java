@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A Java program on the jars of Apache Kafka 4.3.1 and what they need. */
+/** A Java program on the jars of Apache Kafka 4.3.1 and their dependencies. */
 final class EcosystemProcess implements AutoCloseable {
 
     private static final Path JARS = Golden.REPOSITORY.resolve("verticles/target/ecosystem");
@@ -26,7 +26,7 @@ final class EcosystemProcess implements AutoCloseable {
     /**
      * Starts it, and does not wait.
      *
-     * @param dir its working folder, where what it prints is kept
+     * @param dir its working folder, where its output is kept
      * @param program a class of the jars, or a source file
      */
     static EcosystemProcess start(Path dir, String program, String... args) throws IOException {

@@ -177,7 +177,7 @@ final class StreamsIT {
         producer.flush();
     }
 
-    /** {@code kafka-streams-groups.sh}: what it prints of a live group, and what it does to one without members. */
+    /** {@code kafka-streams-groups.sh}: its output for a live group, and its changes to a group without members. */
     private void toolsServeTheGroup(BrokerFixture node, Admin admin) throws Exception {
         try (KafkaTools tools = KafkaTools.start(TOOLS)) {
             Function<String, String> run = command -> {
@@ -241,7 +241,7 @@ final class StreamsIT {
         }
     }
 
-    /** What was under way when an instance died may be counted twice. */
+    /** Records in flight when an instance died may be counted twice. */
     private void assertAllCounted(KafkaConsumer<byte[], byte[]> counts) {
         read(counts);
         assertThat(expected)

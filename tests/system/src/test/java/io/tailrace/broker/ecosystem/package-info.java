@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What runs on a broker: Kafka Connect and Kafka Streams, unchanged, as processes of their own that are killed. Their jars lie in {@code
- * target/ecosystem} and meet no class path of ours. Profile {@code ecosystem}.
+ * Applications on top of a broker: Kafka Connect and Kafka Streams, unchanged, as processes of their own that are killed. Their jars lie
+ * in {@code target/ecosystem} and meet no class path of ours. Profile {@code ecosystem}.
  */
 @NullMarked
 package io.tailrace.broker.ecosystem;

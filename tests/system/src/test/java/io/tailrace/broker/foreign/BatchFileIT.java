@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code tailrace.bat} says where no Java will do, with the interpreter of wine. */
+/** The messages of {@code tailrace.bat} when it finds no suitable Java, with the interpreter of wine. */
 @Tag("foreign-clients")
 class BatchFileIT {
 

@@ -49,7 +49,7 @@ final class ForeignClientsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-    void kafkajsReadsWhatItWroteAloneAndInAGroup(String compression) throws Exception {
+    void kafkajsReadsItsRecordsAloneAndInAGroup(String compression) throws Exception {
         assertThat(ForeignTools.run(dir, ForeignTools.KAFKAJS, "node", "kafkajs.js", node.address(), compression))
                 .endsWith("ok 105\n");
     }
@@ -69,7 +69,7 @@ final class ForeignClientsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-    void kcatReadsWhatItWrote(String compression) throws Exception {
+    void kcatReadsItsRecords(String compression) throws Exception {
         String topic = "kcat-" + compression;
         Path input = dir.resolve(topic);
         Files.writeString(

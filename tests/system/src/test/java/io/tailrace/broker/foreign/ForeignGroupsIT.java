@@ -29,7 +29,7 @@ final class ForeignGroupsIT {
 
     @ParameterizedTest
     @EnumSource(names = {"KCAT", "KAFKAJS"})
-    void everyRecordIsReadAndNoneTwiceWithinWhatWasCommitted(ProcessFleet.Client client) throws Exception {
+    void everyRecordIsReadAndNoCommittedRecordTwice(ProcessFleet.Client client) throws Exception {
         Path home = dir.resolve(client.name());
         try (BrokerFixture node = BrokerFixture.start(home.resolve("data"), "http.port", "0");
                 ProcessFleet fleet = new ProcessFleet(client, node, home, 2 * MEMBERS)) {

@@ -27,7 +27,7 @@ final class ForeignTools {
 
     private ForeignTools() {}
 
-    /** Fails, saying what to install, if one is not there. */
+    /** Fails with installation instructions if a tool is missing. */
     static void require(Path dir) throws Exception {
         require(dir, "kcat", "-V");
         require(dir, "node", "--version");
@@ -100,7 +100,7 @@ final class ForeignTools {
         }
     }
 
-    /** What a program prints; it must end well. Its output is kept in {@code dir} meanwhile. */
+    /** Runs a program that must succeed, and returns its output. Its output is kept in {@code dir} meanwhile. */
     static String run(Path dir, Path in, String... command) throws IOException, InterruptedException {
         Path errors = Files.createTempFile(dir, "errors", "");
         Path output = Files.createTempFile(dir, "output", "");

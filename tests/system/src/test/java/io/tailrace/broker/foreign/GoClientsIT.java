@@ -52,14 +52,14 @@ final class GoClientsIT {
         "lz4, 4.3.1",
         "zstd, 4.3.1"
     })
-    void saramaReadsWhatItWroteAndAdministers(String codec, String version) throws Exception {
+    void saramaReadsItsRecordsAndAdministers(String codec, String version) throws Exception {
         assertThat(run("sarama", "sarama-" + codec + "-" + version, codec, version))
                 .isEqualTo("ok 105\n");
     }
 
     @ParameterizedTest
     @CsvSource({"none, classic", "gzip, classic", "snappy, classic", "lz4, classic", "zstd, classic", "zstd, consumer"})
-    void franzGoReadsWhatItWroteAloneAndInAGroup(String codec, String protocol) throws Exception {
+    void franzGoReadsItsRecordsAloneAndInAGroup(String codec, String protocol) throws Exception {
         assertThat(run("franz", "franz-" + codec + "-" + protocol, codec, protocol))
                 .isEqualTo("ok 105\n");
     }

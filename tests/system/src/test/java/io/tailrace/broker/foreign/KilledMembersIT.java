@@ -19,7 +19,7 @@ final class KilledMembersIT {
 
     @ParameterizedTest
     @EnumSource(names = {"JAVA_CLASSIC", "JAVA_CONSUMER"})
-    void othersGoOnFromWhatTheDeadHadCommitted(ProcessFleet.Client client) throws Exception {
+    void othersResumeFromTheOffsetsThatAKilledMemberCommitted(ProcessFleet.Client client) throws Exception {
         Path home = dir.resolve(client.name());
         try (BrokerFixture node = BrokerFixture.start(
                         home.resolve("data"),

@@ -21,7 +21,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * The stock Java consumer as a member in a process of its own, which can be killed. With the consumer protocol, a consumer that
- * is closed always leaves its group. Prints what {@code member.js} prints.
+ * is closed always leaves its group. Prints the same lines as {@code member.js}.
  */
 public final class MemberProcess {
 
@@ -82,7 +82,7 @@ public final class MemberProcess {
         }
     }
 
-    /** A line at once and whole: what is not printed when the process is killed was not read. */
+    /** Prints a whole line at once. A record that is not printed when the process is killed counts as unread. */
     private static void say(String line) {
         byte[] bytes = (line + '\n').getBytes(UTF_8);
         System.out.write(bytes, 0, bytes.length);

@@ -37,12 +37,12 @@ import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Consumers in processes of their own that share a topic, a producer that fills it, and what must hold whatever happens to them.
+ * Consumers in processes of their own that share a topic, a producer that fills it, and the rules that must hold whatever happens to them.
  *
- * <p><b>Nothing twice within what was committed.</b> The members made of kafkajs and of the Java consumer commit and say when that was answered:
- * whatever is read later must be beyond. kcat commits by itself, every half a second, and does not say so. A member that leaves, or that gives a partition up, commits what
- * it printed, so a record may come twice only if its first reader was killed; and only at or beyond the offset that the broker had for the
- * partition when that reader was dead, before its session ended.
+ * <p><b>No committed record is read twice.</b> The members made of kafkajs and of the Java consumer commit and say when that was answered:
+ * whatever is read later must be beyond. kcat commits by itself, every half a second, and does not say so. A member that leaves, or that gives a
+ * partition up, commits the records that it printed, so a record may come twice only if its first reader was killed; and only at or beyond the offset
+ * that the broker had for the partition when that reader was dead, before its session ended.
  */
 final class ProcessFleet implements AutoCloseable {
 
@@ -75,7 +75,7 @@ final class ProcessFleet implements AutoCloseable {
     /** The partitions of each member when the group was last stable, by member id. */
     private Map<String, Set<TopicPartition>> shares = Map.of();
 
-    /** A process; {@code committed} is what the broker had when it was dead, by partition, if it was killed. */
+    /** A process; {@code committed} has the offsets that the broker had when it was dead, by partition, if it was killed. */
     private static final class Member {
         final Process process;
         final Path output;

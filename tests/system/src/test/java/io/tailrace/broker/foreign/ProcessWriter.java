@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/** A producer of some other make as a process: it gets numbers by its standard input, a line each, and prints what it hears of them. */
+/** A producer of some other make as a process: it gets numbers by its standard input, a line each, and prints the result of each. */
 final class ProcessWriter implements TroubledTopics.Writer {
 
     private final String topic;
@@ -32,7 +32,7 @@ final class ProcessWriter implements TroubledTopics.Writer {
 
     /**
      * @param isPromised whether all that is acknowledged must be there; else it is enough that the producer goes on
-     * @param command that writes to {@code topic} what it gets
+     * @param command that writes to {@code topic} the numbers that it gets
      */
     ProcessWriter(Path dir, String topic, boolean isPromised, List<String> command) throws IOException {
         this.topic = topic;

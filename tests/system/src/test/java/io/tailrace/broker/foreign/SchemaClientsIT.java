@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stock clients of Confluent's registry, unchanged. Each writes all formats that it has, with a reference, and reads what the others wrote. */
+/** Stock clients of Confluent's registry, unchanged. Each writes all formats that it has, with a reference, and reads the records of the others. */
 @Tag("foreign-clients")
 @Timeout(1_200)
 final class SchemaClientsIT {
@@ -107,7 +107,7 @@ final class SchemaClientsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"python", "confluent", "kafkajs", "java"})
-    void readsWhatAllClientsWrote(String client) throws Exception {
+    void readsTheRecordsThatAllClientsWrote(String client) throws Exception {
         List<String> readable =
                 RECORDS.stream().filter(record -> reads(client, record)).toList();
         Path file = Files.write(dir.resolve(client), readable);
@@ -154,7 +154,7 @@ final class SchemaClientsIT {
 
     /** No reader can tell the two records of this test apart, so the gateway must follow one of their writers (decision 57). */
     @Test
-    void aValueOfBytesIsWhatConfluentsSerializerWrites() throws Exception {
+    void encodesAValueOfBytesLikeConfluentsSerializer() throws Exception {
         String abcByRelease66cc1406 = "06616263";
         byte[] written = HexFormat.of()
                 .parseHex(run("python", "bytes", url(), abcByRelease66cc1406).getFirst());

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What administrators see of end users, and how they disconnect them. The tests act as the node's trusted proxy. */
+/** How administrators see end users, and how they disconnect them. The tests act as the node's trusted proxy. */
 @Timeout(120)
 final class ConnectionsIT {
 

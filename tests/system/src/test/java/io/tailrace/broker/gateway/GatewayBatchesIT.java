@@ -64,10 +64,10 @@ final class GatewayBatchesIT {
         node.close();
     }
 
-    /** A record by what is looked at here. */
+    /** The fields of a record that this test compares. */
     private record Rec(long offset, String key, String value) {}
 
-    /** A subscription that opens batches, drops what is before its place, and grants again what it has used up. */
+    /** A subscription that opens batches, drops the records before its position, and grants again the credit that it has used. */
     private static final class Subscriber implements AutoCloseable {
         private final Socket wire;
         private final List<Rec> got = new ArrayList<>();
@@ -303,7 +303,7 @@ final class GatewayBatchesIT {
     }
 
     @Test
-    void refusesWhatCannotBeWithoutOpeningBatches() throws Exception {
+    void refusesSubscriptionsThatWouldNeedDecodedBatches() throws Exception {
         node.topic("refused", 1);
         JsonObject filter = new JsonObject().put("filter", new JsonObject().put("key", "a"));
         JsonObject latest = new JsonObject().put("mode", "latest-per-key");
@@ -354,7 +354,7 @@ final class GatewayBatchesIT {
         return written;
     }
 
-    /** What is taken away meanwhile counts for nothing. */
+    /** Files that are deleted meanwhile count as empty. */
     private static long bytesOf(Path partition) throws IOException {
         try (Stream<Path> files = Files.list(partition)) {
             return files.filter(it -> it.toString().endsWith(".log"))

@@ -144,7 +144,7 @@ final class GatewayBinaryIT {
     }
 
     @Test
-    void saysWhatIsWrongInText() throws Exception {
+    void sendsErrorsAsTextFrames() throws Exception {
         try (Socket wire = greeted()) {
             wire.send(new Out().octet(77).message());
             assertThat(wire.next().getString("code")).isEqualTo("unsupported");

@@ -197,7 +197,7 @@ final class GatewayChannelsIT {
     }
 
     @Test
-    void eachNodesIndexReturnsWhatAConsumerReadsAfterCompactionAbortsAndKilledLeaders() throws Exception {
+    void eachNodesIndexAgreesWithAConsumerAfterCompactionAbortsAndLeaderKills() throws Exception {
         long seed = Long.getLong("tailrace.seed", 1);
         Random random = new Random(seed);
         for (int round = 0; round < Integer.getInteger("tailrace.rounds", 2); round++) {

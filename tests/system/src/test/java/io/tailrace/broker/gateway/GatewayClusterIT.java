@@ -180,7 +180,7 @@ final class GatewayClusterIT {
                 socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"spread\",\"from\":\"earliest\","
                         + "\"credit\":{\"records\":10000,\"bytes\":1000000}}");
                 assertThat(records(socket, written.size())).isEqualTo(written);
-                // And what comes while it waits at the end.
+                // Records also arrive while it waits at the end.
                 Map<String, String> more = produce("spread", "live-" + node);
                 assertThat(records(socket, more.size())).isEqualTo(more);
                 written.putAll(more);

@@ -150,7 +150,7 @@ final class GatewayCompressionIT {
         }
     }
 
-    /** What stands behind the stored block with the subscription's id. */
+    /** Returns the bytes after the stored block with the subscription's id. */
     private static byte[] shared(Message message, int id) {
         int head = 5 + ("{\"type\":\"data\",\"id\":" + id + ",").length();
         return Arrays.copyOfRange(message.payload(), head, message.payload().length);
@@ -207,7 +207,7 @@ final class GatewayCompressionIT {
     }
 
     @Test
-    void whatClientsCompressIsReadWholeOrInFragments() throws Exception {
+    void readsCompressedMessagesWholeOrInFragments() throws Exception {
         byte[] ping = packed("{\"type\":\"ping\"}".getBytes(StandardCharsets.US_ASCII));
         try (RawSocket wire = greeted(OFFER)) {
             wire.send(FINAL | RSV1 | TEXT, ping);
@@ -238,7 +238,7 @@ final class GatewayCompressionIT {
     }
 
     @Test
-    void whatCannotBeUnpackedEndsTheConnection() throws Exception {
+    void aCorruptCompressedMessageClosesTheConnection() throws Exception {
         try (RawSocket wire = greeted(OFFER)) {
             wire.send(FINAL | RSV1 | TEXT, new byte[] {7, 7, 7, 7, 7, 7, 7});
 

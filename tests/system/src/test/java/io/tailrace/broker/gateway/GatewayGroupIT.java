@@ -173,7 +173,7 @@ final class GatewayGroupIT {
     }
 
     @Test
-    void refusesToCommitWhatIsNotTheMembers() throws Exception {
+    void refusesCommitsForOtherPartitionsAndSubscriptions() throws Exception {
         topic("foreign");
         try (Socket socket = member("foreign", "g-foreign", 100)) {
             assigned(socket, PARTITIONS);

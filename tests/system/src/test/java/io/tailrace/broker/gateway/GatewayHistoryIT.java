@@ -211,7 +211,7 @@ final class GatewayHistoryIT {
     }
 
     @Test
-    void aSearchByKeyReturnsWhatAConsumerReadsAfterAbortsDeletionsAndRestarts() throws Exception {
+    void aSearchByKeyAgreesWithAConsumerAfterAbortsDeletionsAndRestarts() throws Exception {
         Random random = new Random(Long.getLong("tailrace.seed", 1));
         broker.topic("seeded", 2);
         for (int round = 0; round < 3; round++) {

@@ -127,7 +127,7 @@ final class GatewayIT {
     }
 
     @Test
-    void sendsOnlyWhatTheFilterLetsThroughInReplayAndLive() throws Exception {
+    void sendsOnlyMatchingRecordsInReplayAndLive() throws Exception {
         produce("filtered", 0, 500);
         try (Socket socket = greeted()) {
             socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"filtered\",\"from\":\"earliest\","
@@ -206,7 +206,7 @@ final class GatewayIT {
     }
 
     @Test
-    void samplesWhatChangesTooOftenAndEndsWithTheLastValue() throws Exception {
+    void samplesFrequentUpdatesAndEndsWithTheLastValue() throws Exception {
         try (Socket socket = greeted()) {
             socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"sampled\",\"mode\":\"sample\",\"everyMs\":1000,"
                     + "\"credit\":{\"records\":1000,\"bytes\":100000}}");
@@ -256,7 +256,7 @@ final class GatewayIT {
     }
 
     @Test
-    void writesOnceWhatIsPublishedAgainAfterABreak() throws Exception {
+    void writesARecordOnceIfItIsPublishedAgainAfterAReconnect() throws Exception {
         String hello = "{\"type\":\"hello\",\"session\":\"0123456789abcdef\"}";
         String publish = "{\"type\":\"pub\",\"seq\":1,\"topic\":\"once\",\"value\":\"v\"}";
         try (Socket socket = Socket.open(Http.CLIENT, address("ws", "/v1/socket"))) {
@@ -332,7 +332,7 @@ final class GatewayIT {
     }
 
     @Test
-    void everySubscriberAtTheEndGetsWhatIsPublished() throws Exception {
+    void everySubscriberAtTheEndGetsPublishedRecords() throws Exception {
         List<Socket> sockets = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             Socket socket = greeted();

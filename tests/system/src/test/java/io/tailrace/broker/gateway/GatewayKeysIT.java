@@ -268,7 +268,7 @@ final class GatewayKeysIT {
     }
 
     @Test
-    void aNewTokenEndsWhatItDoesNotOpen() throws Exception {
+    void aNewTokenEndsSubscriptionsThatItDoesNotAllow() throws Exception {
         broker.topic("private", 1);
         String both = token("{\"keys\":[\"zoe\",\"room7/*\"]}");
         try (Socket socket = socket(both)) {
@@ -296,7 +296,7 @@ final class GatewayKeysIT {
     }
 
     @Test
-    void theNewestRecordsComeInTheOrderOfTimeAndThenWhatIsWritten() throws Exception {
+    void theNewestRecordsComeInTimeOrderBeforeLiveRecords() throws Exception {
         broker.topic("history", 3, "retention.ms", "-1");
         for (int i = 0; i < 2_000; i++) {
             producer.send(

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What RFC 6455 asks of the gateway's sockets, and messages of any length, over real sockets. */
+/** The requirements of RFC 6455 for the gateway's sockets, and messages of any length, over real sockets. */
 @Timeout(120)
 final class GatewayMessagesIT {
 
@@ -134,7 +134,7 @@ final class GatewayMessagesIT {
             }
             producer.flush();
             for (Socket wire : wires) {
-                // The bound of what a connection may be silent for would end one whose messages got stuck.
+                // The idle timeout would close a connection whose messages got stuck.
                 wire.send("{\"type\":\"ping\"}");
                 List<String> values = new ArrayList<>();
                 int beside = 0;

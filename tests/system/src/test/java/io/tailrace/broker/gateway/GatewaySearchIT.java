@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Records by HTTP: what a search finds, in which order, and how one goes on; lists, and the first records of a topic. */
+/** Records by HTTP: the results of a search, their order, and paging; lists, and the first records of a topic. */
 @Timeout(60)
 final class GatewaySearchIT {
 
@@ -175,7 +175,7 @@ final class GatewaySearchIT {
     }
 
     @Test
-    void saysWhatIsWrong() throws Exception {
+    void rejectsInvalidSearches() throws Exception {
         assertThat(post("{\"ordr\":\"newest\"}").statusCode()).isEqualTo(400);
         assertThat(post("{\"text\":\"/[/\"}").body()).contains("regular expression");
         assertThat(post("{\"partitions\":[9]}").statusCode()).isEqualTo(404);

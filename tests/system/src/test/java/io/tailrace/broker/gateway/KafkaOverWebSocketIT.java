@@ -175,7 +175,7 @@ final class KafkaOverWebSocketIT {
     }
 
     @Test
-    void answersWhatIsInHandBeforeItStops() throws Exception {
+    void answersRequestsInFlightBeforeItStops() throws Exception {
         try (BrokerFixture other = BrokerFixture.start(dir.resolve("stops"));
                 WebSocketWire wire = open(other)) {
             other.topic("carried", 1);
@@ -184,7 +184,7 @@ final class KafkaOverWebSocketIT {
             // The answer to this one comes behind the other's.
             byte[] behind = RawClient.frame(ApiKeys.API_VERSIONS, 3, 8, versions());
             wire.send(behind);
-            // What is still on its way when a node stops is not answered; this comes back from behind both.
+            // A request that has not arrived when a node stops is not answered. The pong shows that both have arrived.
             wire.socket().sendPing(ByteBuffer.allocate(1)).join();
             wire.pong().get(PATIENCE_S, TimeUnit.SECONDS);
             CompletableFuture<Void> stopped =

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills a node with signal 9 while a WebSocket writes to it, and lets the client come back and send again what it has no answer to, as the
+ * Kills a node with signal 9 while a WebSocket writes to it, and lets the client come back and send again its unanswered records, as the
  * protocol says. Each record has to be there once, in order, where its answer said.
  */
 @Timeout(300)

@@ -33,7 +33,7 @@ final class RawSocket implements AutoCloseable {
     private final DataInputStream in;
     private final List<String> answer = new ArrayList<>();
 
-    /** @param first what it begins with: the bits, and the kind */
+    /** @param first the first byte, with the flags and the opcode */
     record Frame(int first, byte[] payload) {}
 
     /** @param frames the first bytes of all its frames */
@@ -108,7 +108,7 @@ final class RawSocket implements AutoCloseable {
         return new Frame(first, payload);
     }
 
-    /** The next message; what comes between its frames is passed over. */
+    /** Returns the next message, and skips control frames between its fragments. */
     Message message() throws IOException {
         List<Integer> frames = new ArrayList<>();
         ByteArrayOutputStream payload = new ByteArrayOutputStream();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What open connections do when their token expires, is revoked or is replaced. */
+/** The behaviour of open connections when their token expires, is revoked or is replaced. */
 @Timeout(180)
 final class TokenChangesIT {
 

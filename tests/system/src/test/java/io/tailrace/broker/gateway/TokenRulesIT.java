@@ -228,7 +228,7 @@ final class TokenRulesIT {
 
     private static final String SUB = "'type':'sub','id':1,'topic':'news'";
 
-    /** Frames without a topic act only on what the connection has opened, which here is nothing. */
+    /** Frames without a topic act only on subscriptions of the connection, and it has none here. */
     private static final List<FrameRule> FRAMES = List.of(
             new FrameRule(ClientFrame.Hello.class, VALID, "'type':'hello'", "pong"),
             new FrameRule(ClientFrame.Ping.class, VALID, "'type':'ping'", "pong"),

@@ -96,7 +96,7 @@ final class ConsumerFleet implements AutoCloseable {
         return join(protocol, false);
     }
 
-    /** Members of the consumer protocol that subscribe to a pattern: they learn which topic it is from what they are given. */
+    /** Members of the consumer protocol that subscribe to a pattern: they learn which topic it is from their assignment. */
     void joinByPattern(int count) {
         for (int number = 0; number < count; number++) {
             join(Protocol.CONSUMER, true);
@@ -222,7 +222,7 @@ final class ConsumerFleet implements AutoCloseable {
         }
     }
 
-    /** A consumer on a thread of its own, which commits what it has read. */
+    /** A consumer on a thread of its own, which commits its position. */
     final class Member extends Thread implements ConsumerRebalanceListener {
 
         private final KafkaConsumer<String, String> consumer;

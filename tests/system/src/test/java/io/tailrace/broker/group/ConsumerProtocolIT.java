@@ -104,7 +104,7 @@ final class ConsumerProtocolIT {
     }
 
     @Test
-    void sharesATopicMovesOnAndGoesOnFromWhatWasCommitted() throws Exception {
+    void sharesATopicRebalancesAndResumesFromCommittedOffsets() throws Exception {
         admin.createTopics(List.of(new NewTopic("t", 6, (short) 1))).all().get();
         produce("t", 6, 0, 60);
         List<String> values = new ArrayList<>();

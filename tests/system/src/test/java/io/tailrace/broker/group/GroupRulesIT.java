@@ -163,7 +163,7 @@ final class GroupRulesIT {
     /** In a group that is not full: as in Kafka, a member that comes back to a full one under a new id is turned away. */
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
-    void aStaticMemberThatComesBackHasWhatItHadAndAnAdministratorMayRemoveIt(String protocol) throws Exception {
+    void aReturningStaticMemberKeepsItsPartitionsAndAnAdministratorMayRemoveIt(String protocol) throws Exception {
         String name = "static-" + protocol;
         node.topic(name, 4);
         KafkaConsumer<byte[], byte[]> one = join(protocol, name, name, "group.instance.id", "one");

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
-/** What a sticky assignment must not do: move a partition between members that were there before and still are. */
+/** Checks that a sticky assignment does not move a partition between members that were there before and still are. */
 public final class Stickiness {
 
     private Stickiness() {}

@@ -70,7 +70,7 @@ final class MetricsIT {
     }
 
     @Test
-    void countsWhatKafkaClientsDid() throws Exception {
+    void countsTheRequestsAndBytesOfKafkaClients() throws Exception {
         String scrape = scrape();
         assertThat(value(scrape, "tailrace_listener_request_seconds_count{api=\"produce\"}"))
                 .isPositive();
@@ -97,7 +97,7 @@ final class MetricsIT {
 
     /** KIP-714. */
     @Test
-    void reportsWhatClientsPush() throws Exception {
+    void reportsMetricsThatClientsPush() throws Exception {
         try (Admin admin = broker.admin()) {
             ConfigResource subscription = new ConfigResource(ConfigResource.Type.CLIENT_METRICS, "sends");
             admin.incrementalAlterConfigs(Map.of(
@@ -147,7 +147,7 @@ final class MetricsIT {
     }
 
     @Test
-    void countsWhatGoesInAndOutOfATopicUntilItIsDeleted() throws Exception {
+    void countsTheTrafficOfATopicUntilItIsDeleted() throws Exception {
         TopicPartition topic = broker.topic("counted", 1);
         try (KafkaProducer<byte[], byte[]> producer = broker.producer();
                 KafkaConsumer<byte[], byte[]> consumer = broker.consumer(topic)) {

@@ -227,7 +227,7 @@ abstract class MirrorCases {
     }
 
     @Test
-    void copiesSettingsAndPartitionsAndListsWhatItLeavesOut() throws Exception {
+    void copiesSettingsAndPartitionsAndListsOmittedTopics() throws Exception {
         source.topic("set-a", 1, "max.message.bytes", "7000", "leader.replication.throttled.replicas", "*");
         source.topic("set-taken", 1);
         source.topic("set-unwanted", 1);

@@ -48,7 +48,7 @@ final class MirrorClients implements AutoCloseable {
         this.admin = Admin.create(Map.of("bootstrap.servers", address));
     }
 
-    /** What {@code tailrace mirror} prints; it must succeed. */
+    /** Runs {@code tailrace mirror}, which must succeed, and returns its output. */
     String mirror(String... words) {
         TypedLine line = typed(words);
         assertThat(line.code()).as(line.complaints()).isZero();

@@ -34,7 +34,7 @@ final class MirrorOfOldKafkaIT extends SwitchCases {
             "theSwitchAbortsOpenTransactionsAndItsDryRunDoesNot()", "rejectsTheSwitchOfACopyThatMissedTombstones()");
 
     @BeforeEach
-    void skipWhatTheSourceLacks(TestInfo test) throws IOException {
+    void skipCasesThatNeedANewerSource(TestInfo test) throws IOException {
         assumeFalse(test.getDisplayName().startsWith("aShareGroup"));
         try (Stream<Path> jars = Files.list(JARS)) {
             assumeFalse(NEED_KAFKA_3.contains(test.getDisplayName())

@@ -67,7 +67,7 @@ final class DrainIT {
         node.close();
     }
 
-    /** Clients that pipeline until they are sent away, as real ones do, get an answer to each request, and find what was acknowledged. */
+    /** Clients that pipeline until they are sent away, as real ones do, get an answer to each request, and find every acknowledged record. */
     @Test
     void answersEveryRequestAndKeepsEveryAcknowledgedRecord() throws Exception {
         AtomicInteger answered = new AtomicInteger();

@@ -27,7 +27,7 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** What comes in from an open port: the kinds of it, each sent over a connection of its own. */
+/** The kinds of garbage that an open port receives, each sent over a connection of its own. */
 enum Garbage {
     RANDOM_BYTES {
         @Override

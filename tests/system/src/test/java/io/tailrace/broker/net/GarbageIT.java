@@ -65,7 +65,7 @@ class GarbageIT {
             "-XX:TieredStopAtLevel=1",
             "-Dio.netty.tryReflectionSetAccessible=true");
 
-    /** What requests may hold at once by default: pools of buffers may fill up to it, and stay so. */
+    /** The memory that requests may hold at once by default: pools of buffers may fill up to it, and stay so. */
     private static final long GROWTH_BYTES = 128L * 1024 * 1024;
 
     @TempDir

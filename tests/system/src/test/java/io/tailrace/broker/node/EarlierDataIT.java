@@ -43,7 +43,7 @@ final class EarlierDataIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"version-1-stopped", "version-1-killed"})
-    void opensWholeWhatAnEarlierReleaseWrote(String archive) throws Exception {
+    void opensAllDataOfAnEarlierRelease(String archive) throws Exception {
         unpack(archive);
         try (BrokerFixture node = BrokerFixture.start(dir);
                 Admin admin = node.admin()) {

@@ -66,7 +66,7 @@ class ListenerChangesIT {
     }
 
     @Test
-    void refusesWhatTheNodeCannotListenOn() throws Exception {
+    void refusesListenersThatTheNodeCannotOpen() throws Exception {
         int port = FreePorts.one();
         String own = "PLAINTEXT://127.0.0.1:" + port;
         try (BrokerFixture broker = BrokerFixture.start(dir, "node.id", "1", "listeners", own);

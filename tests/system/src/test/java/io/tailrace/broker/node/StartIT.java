@@ -74,7 +74,7 @@ final class StartIT {
         }
     }
 
-    /** What a start makes use of is what it costs. */
+    /** Each component that a start uses adds to its time. */
     @Test
     void aNodeAloneReadsNoCertificatesAndKnowsNoMembership() throws Exception {
         Path used = dir.resolve("used-classes");
@@ -94,7 +94,7 @@ final class StartIT {
     }
 
     @Test
-    void refusesAnUnknownKeyWithWhatWasMeant() throws Exception {
+    void refusesAnUnknownKeyAndSuggestsASimilarOne() throws Exception {
         Process process = start("--override", "listner=PLAINTEXT://localhost:1");
         assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).isEqualTo(2);

@@ -39,7 +39,7 @@ final class FirstReleasePrograms {
         this.address = address;
     }
 
-    /** The manual's page on the client: writes, reads and shares a topic. Returns what a group got. */
+    /** The manual's page on the client: writes, reads and shares a topic. Returns the values that a group got. */
     List<String> greet(String topic, String group) {
         TailraceClient client = TailraceClient.create(vertx, ClientOptions.of(address));
 

@@ -41,7 +41,7 @@ class OlderKafkaClientsIT {
     @TempDir
     static Path dir;
 
-    /** What an application does. Loaded with its libraries, not with ours. */
+    /** The calls of a typical application. Loaded with its libraries, not with ours. */
     public static final class Application {
 
         private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -228,7 +228,7 @@ class ReactiveClientIT {
     }
 
     @Test
-    void readsWhatIsCommittedOnly() {
+    void readsOnlyCommittedRecords() {
         TopicPartition partition = fixture.broker().topic("committed", 1);
         try (KafkaProducer<byte[], byte[]> transactional =
                 fixture.broker().producer("transactional.id", "for-reactive")) {

@@ -23,7 +23,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What the reactive client allocates for a record of 100 bytes: with one object more this fails. */
+/** The memory that the reactive client allocates for a record of 100 bytes: with one object more this fails. */
 class ReactiveCostIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -75,7 +75,7 @@ class ReactiveCostIT {
         stream.select().first(RECORDS).onItem().ignoreAsUni().await().atMost(PATIENCE);
     }
 
-    /** The first rounds load and compile what is needed: one in which it is little enough will do. */
+    /** The first rounds load and compile the code, so any round within the limit is enough. */
     private static void assertCosts(String what, long mostBytes, Runnable work) throws Exception {
         long least = Long.MAX_VALUE;
         for (int round = 0; round < ROUNDS && least > mostBytes; round++) {

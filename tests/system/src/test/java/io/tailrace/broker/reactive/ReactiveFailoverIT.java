@@ -100,7 +100,7 @@ class ReactiveFailoverIT {
                 cluster.eventually(() -> assertThat(read.get()).isGreaterThanOrEqualTo(written));
                 assertThat(skipped).isEmpty();
                 assertOnceAndInOrder(client, written);
-                assertANewGroupReadsWhatHasALeader(cluster, client);
+                assertANewGroupReadsPartitionsWithALeader(cluster, client);
             } catch (AssertionError e) {
                 throw new AssertionError(cluster.outputs(), e);
             } finally {
@@ -114,7 +114,7 @@ class ReactiveFailoverIT {
     }
 
     /** The start of the absent node's partition cannot be looked up. */
-    private static void assertANewGroupReadsWhatHasALeader(ClusterProcesses cluster, TailraceClient client)
+    private static void assertANewGroupReadsPartitionsWithALeader(ClusterProcesses cluster, TailraceClient client)
             throws Exception {
         client.producer(new IntegerSerializer(), new IntegerSerializer())
                 .send(new ProducerRecord<>("apart", 0, 1, 7))

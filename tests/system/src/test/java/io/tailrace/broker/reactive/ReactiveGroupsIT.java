@@ -64,7 +64,7 @@ class ReactiveGroupsIT {
         await().atMost(PATIENCE).until(() -> done.size() == count);
         second.cancel();
         third.cancel();
-        // What was being worked on in the cancelled stream comes again.
+        // Records in progress in the cancelled stream are delivered again.
         assertThat(done.values().stream().filter(times -> times > 1)).hasSizeLessThanOrEqualTo(1);
     }
 
@@ -237,7 +237,7 @@ class ReactiveGroupsIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aStaticMemberThatComesBackHasWhatItHad(boolean isClassic) {
+    void aReturningStaticMemberKeepsItsPartitions(boolean isClassic) {
         String topic = name("static-" + isClassic);
         fixture.broker().topic(topic, 4);
         Membership group = Membership.of(name("statics-" + isClassic), topic);

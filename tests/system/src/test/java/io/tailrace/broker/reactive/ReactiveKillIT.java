@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two instances of a service, and the node, are killed with signal 9 again and again. Orders that are billed in transactions are billed once. Those that are worked on by key are worked on in their order, none is left
- * out, and only what was not committed is done again.
+ * Two instances of a service, and the node, are killed with signal 9 again and again. Orders that are billed in transactions are billed once. Those
+ * that are worked on by key are worked on in their order, none is left out, and only uncommitted work is repeated.
  */
 @Tag("cluster")
 class ReactiveKillIT {
@@ -80,7 +80,7 @@ class ReactiveKillIT {
 
     private int port;
 
-    /** What the group had committed at that time or before, asked for after each kill. */
+    /** The offsets that the group had committed at that time or before, asked for after each kill. */
     private final TreeMap<Long, Map<TopicPartition, Long>> committed = new TreeMap<>();
 
     @Test
@@ -173,7 +173,7 @@ class ReactiveKillIT {
         System.out.printf("%d kills, %d orders, %d begun again%n", KILLS, orders, again);
     }
 
-    /** In the order in which they were written; what ends at the time at which something begins comes first. */
+    /** In the order in which they were written; an end comes before a beginning with the same time. */
     private List<Note> notes() throws IOException {
         List<Note> notes = new ArrayList<>();
         for (int service = 0; service < 2; service++) {

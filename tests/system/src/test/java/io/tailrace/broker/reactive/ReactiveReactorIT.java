@@ -287,7 +287,7 @@ class ReactiveReactorIT {
     }
 
     @Test
-    void aSenderSaysWhatBecameOfEachRecord() {
+    void aSenderReportsTheResultOfEachRecord() {
         String topic = name("small");
         fixture.broker().topic(topic, 1, "max.message.bytes", "1000");
         List<String> results = KafkaSender.create(
@@ -355,7 +355,7 @@ class ReactiveReactorIT {
     }
 
     @Test
-    void whatIsReadChangedAndWrittenIsWrittenOnceThoughSomeFails() {
+    void transformsEachRecordExactlyOnceDespiteFailures() {
         String orders = name("orders");
         String bills = name("bills");
         fixture.broker().topic(orders, 2);

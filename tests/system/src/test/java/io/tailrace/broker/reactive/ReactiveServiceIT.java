@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What services that run for long rely on when they use the reactive client. */
+/** The guarantees that long-running services rely on when they use the reactive client. */
 class ReactiveServiceIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -231,7 +231,7 @@ class ReactiveServiceIT {
     }
 
     @Test
-    void whatIsSentAndNotConfirmedFailsWhenTheClientCloses() {
+    void unconfirmedSendsEndWhenTheClientCloses() {
         fixture.broker().topic("closing", 1);
         TailraceClient own = newClient();
         Producer<String, String> producer = producer(own);

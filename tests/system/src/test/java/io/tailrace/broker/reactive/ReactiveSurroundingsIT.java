@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a service has around the reactive client: metrics, traces, probes, and frameworks with words of their own. */
+/** The integrations around the reactive client: metrics, traces, probes, and frameworks with words of their own. */
 class ReactiveSurroundingsIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -219,7 +219,7 @@ class ReactiveSurroundingsIT {
     }
 
     @Test
-    void aCopyOfAChannelReadsItsTopicWithNullForWhatCannotBeRead() {
+    void aCopyOfAChannelReadsItsTopicWithNullForUndecodableValues() {
         fixture.broker().topic("copied", 1);
         fixture.client()
                 .producer(new StringSerializer(), new StringSerializer())
@@ -253,7 +253,7 @@ class ReactiveSurroundingsIT {
         connector.close();
     }
 
-    /** What the framework gives a connector of {@code mp.messaging.incoming.NAME.*}. */
+    /** Returns the configuration that the framework gives a connector for {@code mp.messaging.incoming.NAME.*}. */
     private static Config channel(String name, String... settings) {
         Map<String, String> all = new HashMap<>(Map.of(
                 "channel-name", name, "bootstrap.servers", fixture.broker().address()));

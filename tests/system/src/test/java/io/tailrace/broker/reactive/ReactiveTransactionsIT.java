@@ -38,7 +38,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What the reactive client sends and acknowledges in transactions. */
+/** Sends and acknowledgements of the reactive client in transactions. */
 class ReactiveTransactionsIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -47,7 +47,7 @@ class ReactiveTransactionsIT {
     private static final ReactiveFixture fixture = new ReactiveFixture();
 
     @Test
-    void whatIsSentInATransactionIsReadWhenItsWorkCompletesAndNeverIfItFails() {
+    void aTransactionsRecordsAreVisibleOnlyIfItsWorkCompletes() {
         String topic = name("wholes");
         fixture.broker().topic(topic, 3);
         Producer<String, String> producer = producer();
@@ -105,7 +105,7 @@ class ReactiveTransactionsIT {
     }
 
     @Test
-    void whatNoBrokerHasWhenTheWorkFailsIsNoPartOfTheNextTransaction() {
+    void unsentRecordsOfFailedWorkAreNotPartOfTheNextTransaction() {
         String topic = name("early");
         fixture.broker().topic(topic, 1);
         Producer<String, String> producer = producer();
@@ -170,7 +170,7 @@ class ReactiveTransactionsIT {
     }
 
     @Test
-    void whatIsReadChangedAndWrittenInTransactionsIsWrittenOnceThoughSomeFail() {
+    void transformsEachRecordExactlyOnceDespiteFailedTransactions() {
         String in = name("in");
         String out = name("out");
         fixture.broker().topic(in, 2);
@@ -314,7 +314,7 @@ class ReactiveTransactionsIT {
                         .invoke(() -> {
                             if (order.value().equals("500")) {
                                 attempts.incrementAndGet();
-                                throw new ArithmeticException("never"); // what it has sent is no part of the result
+                                throw new ArithmeticException("never"); // its sent records are no part of the result
                             }
                         }))
                 .run()

@@ -79,7 +79,7 @@ final class SecondReleasePrograms {
         return handled.stream().sorted().toList();
     }
 
-    /** Copies a topic exactly once, and looks at health and settings. Returns what was copied. */
+    /** Copies a topic exactly once, and looks at health and settings. Returns the copied values. */
     Set<String> transact(String from, String to) {
         client.admin().createTopic(to, 1).await().atMost(PATIENCE);
         Producer<String, String> producer =

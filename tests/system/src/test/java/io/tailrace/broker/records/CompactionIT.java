@@ -200,7 +200,7 @@ class CompactionIT {
         return offset.future();
     }
 
-    /** Of each key, what comes last is the newest, at the offset it was acknowledged with. */
+    /** Asserts that the last record of each key is the newest, at the offset it was acknowledged with. */
     private static void assertNewest(String address, TopicPartition topic, TreeMap<Long, String> expected) {
         Map<String, Long> newest = new HashMap<>();
         Map<Long, String> found = new HashMap<>();
@@ -287,7 +287,7 @@ class CompactionIT {
         return new String(bytes, UTF_8);
     }
 
-    /** Of the segments that count; what waits for its removal does not. */
+    /** Returns the size of the live segments, without those that await removal. */
     private static long bytes(Path partition) {
         long bytes = 0;
         for (String name : names(partition)) {

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The data APIs byte by byte, where stock clients would hide what was answered. */
+/** The data APIs byte by byte, where stock clients would hide the responses. */
 @Tag("smoke")
 class DataProtocolIT {
 
@@ -337,7 +337,7 @@ class DataProtocolIT {
         assertThat(listOffsets(11, -1).leaderEpoch()).isEqualTo(0);
     }
 
-    /** A topic can have what is written taken unread. A search by time reads it, and must survive what it finds. */
+    /** A topic can accept batches without reading them. A search by time reads them, and must survive corrupt ones. */
     @Test
     void findsTheBeginningOfABatchThatCannotBeDecompressed() throws Exception {
         topic += "-unread";

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stock kafka-clients against a node: what they write they read. */
+/** Stock kafka-clients against a node: they read the records that they write. */
 @Tag("smoke")
 class ProduceConsumeIT {
 
@@ -268,7 +268,7 @@ class ProduceConsumeIT {
     }
 
     @Test
-    void aCommittedReaderReadsWhatIsInNoTransaction() throws Exception {
+    void aCommittedReaderReadsRecordsOutsideTransactions() throws Exception {
         TopicPartition partition = broker.topic("committed", 1);
         produce(partition, 10);
         try (KafkaConsumer<byte[], byte[]> consumer = broker.consumer(partition, "isolation.level", "read_committed")) {

@@ -66,7 +66,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients hear of a write that is refused: always something, in words that their version knows, and fatal only where nothing else is left. */
+/** A refused write always gets a response, with an error code that the client's version knows, and a fatal one only as a last resort. */
 @Timeout(120)
 class RefusalsIT {
 
@@ -142,7 +142,7 @@ class RefusalsIT {
 
     /** The checksum is right each time: a consumer would stop at such a batch for good. */
     @Test
-    void refusesWhatNoConsumerCouldRead() throws Exception {
+    void refusesBatchesThatNoConsumerCouldRead() throws Exception {
         String value = "v".repeat(10_000);
         for (int codec = 0; codec <= 4; codec++) {
             MemoryRecords good = MemoryRecords.withRecords(
@@ -180,7 +180,7 @@ class RefusalsIT {
 
     /** A sparse bitmap, for example; 2 MB are 200 bytes then. */
     @Test
-    void takesWhatIsNearlyNothingWhenCompressed() throws Exception {
+    void acceptsHighlyCompressibleBatches() throws Exception {
         SimpleRecord sparse = new SimpleRecord(
                 1_000, "k".getBytes(UTF_8), "A".repeat(2_000_000).getBytes(UTF_8));
         for (String[] setting : List.of(
@@ -235,7 +235,7 @@ class RefusalsIT {
         assertThat(ended(partition, old)).isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
     }
 
-    /** What is known of transactions must not hang on one disk. */
+    /** The state of transactions must not depend on one disk. */
     @Test
     void transactionsAreKeptByTwoReplicasInSync() throws Exception {
         init("kept");

@@ -50,7 +50,7 @@ class WritingOnIT {
         }
     }
 
-    /** Sends one record after the other, and notes what it hears of each. */
+    /** Sends one record after the other, and notes the result of each. */
     private static final class JavaWriter implements TroubledTopics.Writer {
 
         private final String topic;

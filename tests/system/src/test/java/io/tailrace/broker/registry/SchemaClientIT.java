@@ -122,7 +122,7 @@ class SchemaClientIT {
             JSON | city.json | {'properties':{'zip':{'type':'integer'}}} | {'title':'Order','properties':{'to':{'$ref':'city.json'}}}
             PROTOBUF | city.proto | syntax='proto3'; message City { int64 zip = 1; } | syntax='proto3'; import 'city.proto'; message Other {} message Order { City to = 1; }
             """)
-    void anotherClientReadsWhatOneWrites(SchemaType type, String name, String city, String order) {
+    void anotherClientReadsRegisteredSchemasAndEncodedValues(SchemaType type, String name, String city, String order) {
         SchemaRegistryClient writing = registry(url);
         String cities = "a city/" + type;
         await(writing.register(cities, type, city.replace('\'', '"')));

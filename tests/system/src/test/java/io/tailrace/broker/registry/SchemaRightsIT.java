@@ -119,7 +119,7 @@ class SchemaRightsIT {
     }
 
     @Test
-    void aClientReadsWhatItsSchemasReference() {
+    void aClientMayReadSchemasThatItsOwnReference() {
         root.register("address", schema("Address"));
         assertThat(ada.error("GET", "/subjects/address/versions/1", "")).isEqualTo(40301);
         root.ok("POST", "/subjects/orders-value/versions", referring("Address", "address"));

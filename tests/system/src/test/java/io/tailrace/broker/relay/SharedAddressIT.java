@@ -248,7 +248,7 @@ final class SharedAddressIT {
                 .isPositive();
     }
 
-    /** This is what {@code kubectl port-forward} does: every port leads to one node. */
+    /** As with {@code kubectl port-forward}, every port leads to one node. */
     @Test
     void aStockClientWritesAndReadsAllPartitionsThroughOneNode() throws Exception {
         String[] bootstrap = {"bootstrap.servers", ENTRY + ":" + BOOTSTRAP_PORT};

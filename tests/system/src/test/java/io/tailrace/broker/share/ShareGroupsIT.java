@@ -168,7 +168,7 @@ class ShareGroupsIT {
     }
 
     @Test
-    void whatWasAcceptedStaysSoWhenTheNodeStartsAnew() throws Exception {
+    void acceptedRecordsStayAcceptedAfterARestart() throws Exception {
         node.topic("lasting", 1);
         clients.produce("lasting", 0, 10);
         try (var consumer = clients.join("keepers", "lasting", "share.acknowledgement.mode", "explicit")) {

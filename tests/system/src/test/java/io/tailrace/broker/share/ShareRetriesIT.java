@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of records that Kafka's own share consumers fail with: dead letters, pauses, order by key. */
+/** The handling of records that Kafka's own share consumers fail to process: dead letters, pauses, order by key. */
 class ShareRetriesIT {
 
     private static final String EXPLICIT = "share.acknowledgement.mode";
@@ -108,7 +108,7 @@ class ShareRetriesIT {
     }
 
     @Test
-    void whatIsRejectedOrFailsTooOftenGoesToTheDeadLettersOnce() throws Exception {
+    void rejectedAndExhaustedRecordsGoToTheDeadLettersOnce() throws Exception {
         node.topic("bills", 1);
         deadLetterTopic("dlq.bills", 1);
         clients.configure("billing", "errors.deadletterqueue.topic.name", "dlq.bills");

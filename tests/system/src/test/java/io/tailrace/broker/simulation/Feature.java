@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
-/** What a simulated cluster and its clients may use, besides idempotent producers, consumer groups and retention. */
+/** The features that a simulated cluster and its clients may use, besides idempotent producers, consumer groups and retention. */
 enum Feature {
     RACKS,
     /** The topics want their leaders in one rack. */

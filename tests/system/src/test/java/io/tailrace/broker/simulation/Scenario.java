@@ -20,7 +20,7 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
             Kind.PARTIAL_PARTITION,
             Kind.ONE_WAY_PARTITION);
 
-    /** What happens to the cluster. */
+    /** The kind of trouble that the cluster meets. */
     public enum Kind {
         /** The seed selects the cluster, its features and some of the faults. */
         FAULTS,

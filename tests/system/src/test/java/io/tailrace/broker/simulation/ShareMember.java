@@ -84,7 +84,7 @@ final class ShareMember implements CheckingClient {
                 .setMaxRecords(500)
                 .setBatchSize(500);
         request.topics().add(topic);
-        // A deposed leader may still hand out what its successor has stored as accepted.
+        // A deposed leader may still hand out records that its successor has stored as accepted.
         boolean allKnowTheLeader = cluster.agreesOnLeader(partition);
         return client.<ShareFetchResponseData>sendToLeader(partition, request, 1, ShareMember::errorOf)
                 .compose(response -> errorOf(response) != 0

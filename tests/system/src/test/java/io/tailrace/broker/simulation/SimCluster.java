@@ -19,7 +19,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 
-/** The machines of one simulation, and what connects them. */
+/** The machines of one simulation, and the network between them. */
 final class SimCluster {
 
     static final String CLUSTER_ID = "c2ltdWxhdGVkLWNsdXN0ZQ";

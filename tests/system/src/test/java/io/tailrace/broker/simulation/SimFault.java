@@ -3,7 +3,7 @@ package io.tailrace.broker.simulation;
 
 import java.util.Set;
 
-/** What can happen to a simulated cluster. {@link FaultInjector} injects these. */
+/** The faults of a simulated cluster. {@link FaultInjector} injects these. */
 enum SimFault {
     /** SIGKILL; the page cache survives. */
     KILL,

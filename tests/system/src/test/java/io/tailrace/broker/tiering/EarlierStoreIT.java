@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * This release opens what d730b78b wrote: a node's directory with its remote store, and its backup. The first of two
+ * This release opens the data of d730b78b: a node's directory with its remote store, and its backup. The first of two
  * partitions has 40 transactions of two records, and every third is aborted. The key of a record is its offset. The
  * offsets below 4 are deleted, and those below 117 are only in the store.
  */

@@ -29,7 +29,7 @@ final class Stores {
 
     private Stores() {}
 
-    /** Runs {@code tailrace tiering}, and returns what it prints and its exit code. */
+    /** Runs {@code tailrace tiering}, and returns its output and its exit code. */
     static String tiering(BrokerFixture node, String... words) {
         return Backups.command(
                 node, Stream.concat(Stream.of("tiering"), Stream.of(words)).toArray(String[]::new));

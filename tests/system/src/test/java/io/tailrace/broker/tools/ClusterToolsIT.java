@@ -97,7 +97,7 @@ class ClusterToolsIT {
                 .containsExactlyInAnyOrder("odd", "even"));
     }
 
-    /** What the leader sends is 4 MB; a second's worth goes at once, and one answer may be owed. */
+    /** The leader sends 4 MB; a second's worth goes at once, and one answer may be owed. */
     @Test
     @Order(2)
     void reassignmentsAreThrottledWhileReplicasInSyncAreNot() throws Exception {
@@ -252,7 +252,7 @@ class ClusterToolsIT {
         startNode(stale);
         awaitNodes(NODES - 1);
         cluster.eventually(() -> assertThat(leader("unclean")).isEqualTo(-1));
-        commandsReportWhatIsMissing(fresh);
+        commandsReportAbsentNodesAndPartitionsWithoutALeader(fresh);
 
         cluster.eventually(() -> assertThat(ok(
                         "kafka-leader-election",
@@ -272,7 +272,7 @@ class ClusterToolsIT {
                 .doesNotContain(fresh));
     }
 
-    private static void commandsReportWhatIsMissing(int node) {
+    private static void commandsReportAbsentNodesAndPartitionsWithoutALeader(int node) {
         assertThat(type("", "nodes").lines()).anyMatch(line -> line.matches(node + " .* down"));
         assertThat(type("", "topics").lines()).anyMatch(line -> line.matches("half +2 +1 +0 +1"));
         assertThat(type("", "topics", "half").lines()).anyMatch(line -> line.matches("1 +none +.* +- +-"));
@@ -323,7 +323,7 @@ class ClusterToolsIT {
                 .toList();
     }
 
-    /** What is set there and nowhere else; null if nothing is. */
+    /** Returns the value that is set on this resource itself, or null. */
     private static String config(ConfigResource.Type type, String name, String key) throws Exception {
         ConfigResource resource = new ConfigResource(type, name);
         var entry = get(admin.describeConfigs(List.of(resource)).all())

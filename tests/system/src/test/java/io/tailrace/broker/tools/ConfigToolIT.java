@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code kafka-configs.sh} on every kind of resource; what is expected here was printed by it against Apache Kafka 4.3.1. */
+/** {@code kafka-configs.sh} on every kind of resource; the expected output was recorded against Apache Kafka 4.3.1. */
 class ConfigToolIT {
 
     @TempDir
@@ -86,7 +86,7 @@ class ConfigToolIT {
                 .anyMatch(line -> line.startsWith("  root="));
     }
 
-    /** What Kafka refuses and in which words; what it stores without knowing it; and that a bad default reaches no log. */
+    /** Values are refused in Kafka's words, unknown keys are stored, and a bad default reaches no log. */
     @Test
     void nodeConfigsAreJudgedAsKafkaJudgesThem() {
         String[] one = {"--entity-type", "brokers", "--entity-name", "1", "--alter"};
@@ -124,7 +124,7 @@ class ConfigToolIT {
                         "  leader.replication.throttled.rate=5 sensitive=false"
                                 + " synonyms={DYNAMIC_BROKER_CONFIG:leader.replication.throttled.rate=5}",
                         "  num.io.threads=16 sensitive=false synonyms={DYNAMIC_BROKER_CONFIG:num.io.threads=16}");
-        // Twice, and what was never set: deleting what is not there is no mistake.
+        // Deleting an absent key is no error, whether it was deleted before or never set.
         for (String gone : List.of("foo,num.io.threads,leader.replication.throttled.rate", "foo", "bar", "node.id")) {
             assertThat(ok("kafka-configs", with(one, "--delete-config", gone)))
                     .containsExactly("Completed updating config for broker 1.");

@@ -51,7 +51,7 @@ class GroupToolsIT {
     private final List<Thread> members = new ArrayList<>();
 
     @Test
-    void groupToolsPrintWhatTheyPrintForApacheKafka() throws Exception {
+    void groupToolsPrintTheSameAsForApacheKafka() throws Exception {
         if (!RECORD_FROM.isEmpty()) {
             play(RECORD_FROM);
             Files.writeString(EXPECTED, transcript);
@@ -181,7 +181,7 @@ class GroupToolsIT {
         args.addAll(Arrays.asList(words).subList(1, words.length));
         KafkaTools.Result result = tools.run(words[0], args.toArray(String[]::new));
         transcript.append("$ ").append(command.trim().replace(dir + "/", "")).append('\n');
-        // What follows a complaint about the command line is the manual.
+        // The usage text follows an error about the command line.
         result.lines().stream()
                 .takeWhile(line -> !line.startsWith("Option "))
                 .map(line -> alike(line, address))

@@ -102,7 +102,7 @@ public final class Guide implements AutoCloseable {
         assertThat(commandCount).as("commands under %s", heading).isGreaterThan(before);
     }
 
-    /** Runs a command that must succeed, and returns what it prints. */
+    /** Runs a command that must succeed, and returns its output. */
     public String run(String command) throws IOException {
         Installation.Result result = type(command);
         assertThat(result.code()).as("%s%n%s", command, result.printed()).isZero();

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The example at the beginning of each guide works as written, and prints what the page shows. */
+/** The example at the beginning of each guide works as written, and prints the documented output. */
 @Timeout(600)
 @Tag("cluster")
 final class GuidesIT {

@@ -81,7 +81,7 @@ final class Installation implements AutoCloseable {
         return home;
     }
 
-    /** What a command did. */
+    /** The exit code and output of a command. */
     record Result(int code, String printed) {}
 
     /** Types a line, and waits until the command is over. */

@@ -87,10 +87,10 @@ public final class KafkaTools implements AutoCloseable {
                 .start());
     }
 
-    /** What a tool did. */
+    /** The exit code and output of a tool. */
     public record Result(int code, String printed) {
 
-        /** Everything printed, without what differs from run to run. */
+        /** Returns the output, without the parts that differ from run to run. */
         public List<String> lines() {
             return printed.lines().filter(line -> !line.isBlank()).toList();
         }

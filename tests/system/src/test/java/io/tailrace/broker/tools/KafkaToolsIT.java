@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Apache Kafka's command-line tools do to a node what they do to Apache Kafka, and print what they print there: what is expected here was
- * printed by these tools against Apache Kafka 4.3.1, up to ids and times.
+ * Apache Kafka's command-line tools have the same effects and output with a node as with Apache Kafka. The expected output was recorded
+ * against Apache Kafka 4.3.1, up to ids and times.
  */
 class KafkaToolsIT {
 
@@ -85,7 +85,7 @@ class KafkaToolsIT {
     }
 
     @Test
-    void whatTheConsoleProducesTheConsoleConsumes() {
+    void theConsoleConsumerGetsMessagesFromTheConsoleProducer() {
         ok("kafka-topics", "--create", "--topic", "keyed");
         produce("keyed", "a\tone\nb\ttwo\nc\tthree\n");
         assertThat(ok(

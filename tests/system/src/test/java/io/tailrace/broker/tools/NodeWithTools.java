@@ -37,12 +37,12 @@ final class NodeWithTools implements AutoCloseable {
         return node.port();
     }
 
-    /** What the tool prints when it succeeds, which it must. */
+    /** Runs a tool that must succeed, and returns its output. */
     List<String> ok(String tool, String... args) {
         return ended(0, tools.run(tool, on(args)));
     }
 
-    /** What the tool prints when it fails, which it must. */
+    /** Runs a tool that must fail, and returns its output. */
     List<String> failed(String tool, String... args) {
         return ended(1, tools.run(tool, on(args)));
     }

@@ -20,8 +20,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * Runs the mains of Apache Kafka's tools, one after the other, in one process: a JVM for each would take most of the time of the test.
  *
  * <p>Runs on the tools' class path and knows nothing but the JDK; Kafka's classes are reached by name, since this file is compiled beside
- * other versions of them. What it reads from its standard input are commands: class, number of arguments, arguments, length and bytes of the
- * standard input. What it writes to its standard output are results: exit code, length and bytes of what the tool printed (both streams,
+ * other versions of them. It reads commands from its standard input: class, number of arguments, arguments, length and bytes of the
+ * standard input. It writes results to its standard output: exit code, length and bytes of the tool's output (both streams,
  * as on a terminal).
  */
 public final class ToolHost {
@@ -36,7 +36,7 @@ public final class ToolHost {
         DataInputStream commands = new DataInputStream(System.in);
         DataOutputStream results = new DataOutputStream(System.out);
         exitByThrowing();
-        // Says once that there is no logging; better here than in what the first tool prints.
+        // Says once that there is no logging; better here than in the output of the first tool.
         Class.forName("org.slf4j.LoggerFactory").getMethod("getILoggerFactory").invoke(null);
         while (true) {
             String tool;
@@ -68,7 +68,7 @@ public final class ToolHost {
             System.setOut(terminal);
             System.setErr(terminal);
             code = run(tool, args, terminal);
-            // The console producer, for one, sends what it has left as it shuts down.
+            // The console producer, for one, sends its remaining records as it shuts down.
             for (Runnable hook = shutdownHooks.poll(); hook != null; hook = shutdownHooks.poll()) {
                 hook.run();
             }
@@ -112,8 +112,8 @@ public final class ToolHost {
     }
 
     /**
-     * {@code System.exit} would end the host; the tools let their tests put something else in its place. Some tools catch what is thrown here
-     * as they catch all else, and say so: what they print after the first exit would never have been printed.
+     * {@code System.exit} would end the host; the tools let their tests put something else in its place. Some tools catch this exception
+     * as they catch all else, and say so: their output after the first exit would never have been printed.
      */
     private static void exitByThrowing() throws ReflectiveOperationException {
         Class<?> exit = Class.forName("org.apache.kafka.common.utils.Exit");

@@ -103,7 +103,7 @@ class TutorialIT {
     }
 
     @Test
-    void aTopicForThreeNodesFailsWithWhatOneNodeCanDo() throws Exception {
+    void aTopicWithThreeReplicasFailsOnASingleNodeWithAdvice() throws Exception {
         Result refused = installation.type(
                 "bin/kafka-topics.sh --create --topic three --bootstrap-server " + address
                         + " --replication-factor 3 --partitions 3",
@@ -114,7 +114,7 @@ class TutorialIT {
                 .hasLineCount(1);
     }
 
-    /** What a beginner cannot act on is no warning. */
+    /** A beginner should see no warning that needs no action. */
     @Test
     void theStartOfOneNodeWarnsOfNothing() throws Exception {
         assertThat(installation.home().resolve("logs/server.log"))

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stock transactional producers and consumers that read what is committed, against a node. */
+/** Stock transactional producers and consumers that read committed records, against a node. */
 @Tag("smoke")
 class TransactionsIT {
 
@@ -63,7 +63,7 @@ class TransactionsIT {
     }
 
     @Test
-    void whatIsCommittedIsReadAndWhatIsAbortedIsNot() {
+    void readersSeeCommittedRecordsAndSkipAbortedOnes() {
         TopicPartition partition = broker.topic("outcomes", 1);
         try (KafkaProducer<byte[], byte[]> producer = transactional("outcomes")) {
             producer.initTransactions();
@@ -209,7 +209,7 @@ class TransactionsIT {
     }
 
     @Test
-    void anAdministratorAbortsWhatHangsAndShutsProducersOut() throws Exception {
+    void anAdministratorAbortsAHangingTransactionAndFencesProducers() throws Exception {
         TopicPartition partition = broker.topic("hanging", 1);
         try (KafkaProducer<byte[], byte[]> hanging = transactional("hanging");
                 KafkaProducer<byte[], byte[]> plain = broker.producer();

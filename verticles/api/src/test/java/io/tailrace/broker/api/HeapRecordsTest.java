@@ -63,7 +63,7 @@ class HeapRecordsTest {
     }
 
     @Test
-    void copiesWhatWasForASocketAndReleasesIt() throws Exception {
+    void copiesSocketRecordsToTheHeapAndReleasesThem() throws Exception {
         ByteBuffer batch = MemoryRecords.withRecords(
                         Compression.NONE, new SimpleRecord("hello".getBytes(StandardCharsets.UTF_8)))
                 .buffer();

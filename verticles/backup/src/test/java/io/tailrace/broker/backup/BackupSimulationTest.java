@@ -250,7 +250,7 @@ final class BackupSimulationTest {
             return entries.stream().collect(Collectors.toMap(ModelLogs.Entry::key, it -> it, (older, newer) -> newer));
         }
 
-        /** Without faults, a retention later, the store has what its points list and nothing else. */
+        /** Without faults, a retention later, the store has the objects that its points list and nothing else. */
         private void settle() throws IOException {
             store.failAt(0);
             store.deliver();

@@ -46,7 +46,7 @@ final class DamageSimulationTest {
     private int secondWriters;
 
     @Test
-    void aVerifiedPointIsRestoredExactlyAndAnyOtherNamesWhatIsMissing() {
+    void aVerifiedPointIsRestoredExactlyAndAnyOtherNamesItsMissingRanges() {
         long first = Long.getLong("tailrace.seed", 0);
         for (long seed = first; seed < first + SEEDS; seed++) {
             try {
@@ -161,7 +161,7 @@ final class DamageSimulationTest {
                     }
                 }
                 // Replacing an object with itself must not heal it:
-                // a sweep may have deleted what a damaged catalog lists.
+                // a sweep may have deleted objects that a damaged catalog lists.
                 if (wasDamaged && isIntact(name)) {
                     store.objects.remove(name);
                 }

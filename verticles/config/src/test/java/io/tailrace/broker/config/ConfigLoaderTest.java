@@ -50,7 +50,7 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void refusesABadValueAndSaysWhatIsAllowed() {
+    void refusesABadValueAndNamesTheAllowedRange() {
         assertThatThrownBy(() -> BrokerConfig.of(Map.of("num.partitions", "0")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(
@@ -332,7 +332,7 @@ class ConfigLoaderTest {
 
     /** Kafka knows them; most do nothing here. */
     @Test
-    void takesWhatKafkaLetsBeSetAtRunTimeFromAFileToo() throws IOException {
+    void acceptsKafkasDynamicSettingsFromAFileToo() throws IOException {
         BrokerConfig config = new ConfigLoader()
                 .file(
                         file(
@@ -393,7 +393,7 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void takesWhatIsSetForOneListenerBeforeWhatIsSetForAll() {
+    void aListenersSettingOverridesTheGeneralOne() {
         BrokerConfig config = BrokerConfig.of(Map.of(
                 "listeners",
                 "SASL_PLAINTEXT://localhost:9093",

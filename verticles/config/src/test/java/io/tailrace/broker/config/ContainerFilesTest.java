@@ -26,7 +26,7 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
-/** What the container, compose and Kubernetes files say is what a broker takes: every variable, and every port. */
+/** A broker accepts every variable and every port of the container, compose and Kubernetes files. */
 class ContainerFilesTest {
 
     private static final Path COMPOSE = Golden.REPOSITORY.resolve("conf/container/compose.yaml");

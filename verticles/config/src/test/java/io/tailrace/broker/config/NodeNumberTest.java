@@ -35,7 +35,7 @@ class NodeNumberTest {
 
     /** A container that is made anew may have another number. */
     @Test
-    void staysWhatTheDataSays() throws IOException {
+    void keepsTheIdThatTheDataDirectoryStores() throws IOException {
         MetaProperties.claim(List.of(dir), 7, Optional.empty());
         assertThat(find("tailrace-3")).hasValue(7);
         assertThat(BrokerConfig.of(Map.of("node.id", "-1", "log.dirs", dir.toString()))

@@ -30,7 +30,7 @@ final class TrustedProxiesTest {
                     0.0.0.1         | 203.0.113.7                         | 0.0.0.1
                     ::a00:1         | 203.0.113.7                         | ::a00:1
                     """)
-    void believesOnlyWhatTrustedProxiesHaveAppended(String peer, String header, String client) {
+    void believesOnlyAddressesThatTrustedProxiesAppended(String peer, String header, String client) {
         assertThat(PROXIES.client(peer, List.of(header))).isEqualTo(client);
     }
 

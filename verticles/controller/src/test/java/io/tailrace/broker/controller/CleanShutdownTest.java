@@ -24,7 +24,7 @@ class CleanShutdownTest {
         assertThat(CleanShutdown.read(dir, List.of("a", "b"))).isEqualTo(-1);
     }
 
-    /** An empty disk in the place of one that had what the node confirmed: the node has lost it, however cleanly it was stopped. */
+    /** An empty disk in the place of one that had acknowledged records: the node has lost them, however cleanly it was stopped. */
     @Test
     void saysNothingOfOtherDirectories() throws IOException {
         CleanShutdown.leave(dir, 42, List.of("a", "b"));

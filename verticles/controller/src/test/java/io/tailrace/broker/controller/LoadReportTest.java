@@ -30,7 +30,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a node reports of its disks with its heartbeats. */
+/** The state of its disks that a node reports with its heartbeats. */
 @ExtendWith(VertxExtension.class)
 class LoadReportTest {
 

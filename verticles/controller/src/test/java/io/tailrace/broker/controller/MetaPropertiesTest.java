@@ -37,7 +37,7 @@ class MetaPropertiesTest {
     }
 
     @Test
-    void findsWhatItWrote() throws IOException {
+    void readsItsOwnFilesAtTheNextStart() throws IOException {
         List<MetaProperties> first = claim(1, Optional.of("cluster"));
         assertThat(claim(1, Optional.empty())).isEqualTo(first);
         assertThat(first).extracting(MetaProperties::directoryId).doesNotHaveDuplicates();

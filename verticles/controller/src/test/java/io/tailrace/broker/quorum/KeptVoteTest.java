@@ -11,7 +11,7 @@ import java.nio.file.StandardCopyOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What happens to a granted vote that Ratis' own file has lost. */
+/** The recovery of a granted vote that Ratis' own file has lost. */
 class KeptVoteTest {
 
     @TempDir
@@ -58,7 +58,7 @@ class KeptVoteTest {
     }
 
     @Test
-    void doesNotTakeAwayWhatRatisWroteLater() throws IOException {
+    void doesNotOverwriteALaterTermOfRatis() throws IOException {
         votedFor(7, "b");
         ratisWrites(8, "");
 

@@ -52,7 +52,7 @@ class SnapshotFolderTest {
     }
 
     @Test
-    void findsWhatIsThereAtTheStart() throws IOException {
+    void findsTheLatestSnapshotAtTheStart() throws IOException {
         written(5);
         written(9);
         folder.init(storage);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Key 18 over a real socket: what clients see first, and what some of them fail on. */
+/** Key 18 over a real socket: the first response that clients see, and the details that some of them fail on. */
 final class ApiVersionsTest {
 
     private final BlockingQueue<String> software = new LinkedBlockingQueue<>();

@@ -40,13 +40,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Large requests and large responses: what arrives is what was sent, in bounded memory, and everything is given back. */
+/** Large requests and large responses: they arrive unchanged, in bounded memory, and everything is given back. */
 final class BulkTest {
 
     private static final int FETCH = 12;
     private static final int PRODUCE = 9;
 
-    /** What a produce handler saw of its records. */
+    /** The records as a produce handler saw them. */
     private record Seen(boolean direct, int size, long crc) {}
 
     @TempDir

@@ -69,7 +69,7 @@ final class ConnectionClockTest {
 
     /** A producer that saturates its connection is in the middle of a frame at every check. */
     @Test
-    void takesALineThatIsNeverBetweenTwoFramesForWhatItIs() {
+    void keepsABusyConnectionThatIsAlwaysInsideAFrame() {
         for (int frame = 1; frame < 100; frame++) {
             assertThat(clock.check(250L * frame, new Observed(true, true, frame, 10, true, 0)))
                     .isEqualTo(Verdict.FINE);

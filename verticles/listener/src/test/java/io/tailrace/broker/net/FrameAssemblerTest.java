@@ -61,7 +61,7 @@ final class FrameAssemblerTest {
     }
 
     @Test
-    void wholeFrameIsSliceOfWhatWasRead() {
+    void wholeFrameIsASliceOfTheReadBuffer() {
         ByteBuf read = allocator.directBuffer().writeInt(8).writeLong(1);
         frames.feed(read);
 
@@ -73,7 +73,7 @@ final class FrameAssemblerTest {
     }
 
     @Test
-    void memoryGrowsOnlyWithWhatArrived() {
+    void memoryGrowsOnlyWithReceivedBytes() {
         frames.feed(allocator.directBuffer().writeInt(9_000_000).writeByte(0));
         assertThat(frames.next(MAX)).isNull();
         assertThat(reserved).isEqualTo(FrameAssembler.FIRST_BYTES);

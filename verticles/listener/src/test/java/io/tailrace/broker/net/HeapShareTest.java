@@ -21,7 +21,7 @@ final class HeapShareTest {
     private final List<String> woken = new ArrayList<>();
 
     @Test
-    void takesWhatIsReadAndGivesItBackWhenAnswered() {
+    void reservesHeapForARequestAndReleasesItWhenAnswered() {
         one.begin();
         assertThat(one.grants(512)).isTrue();
         long taken = one.handOver(10, 1_000);

@@ -350,7 +350,7 @@ final class HostileClientsTest {
         try {
             client.send(bytes);
         } catch (SocketException e) {
-            // hung up on while still sending: what is to be shown
+            // hung up on while still sending: the expected outcome
         }
     }
 

@@ -16,7 +16,7 @@ final class IdleConnectionsTest {
 
     private static final int COUNT = 2_000;
 
-    /** What the client's end takes, in the same process here. */
+    /** The memory of the client's end, in the same process here. */
     private static final long CLIENT_BYTES = 1_500;
 
     @Test

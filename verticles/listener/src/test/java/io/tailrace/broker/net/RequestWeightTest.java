@@ -21,8 +21,8 @@ import org.apache.kafka.common.protocol.types.Type;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a request becomes on the heap is no more than is taken for it: of each API and version, the densest requests that its schema allows, with
- * one array at a time of hundreds of smallest elements. Counted is all that reading allocates, garbage included.
+ * A parsed request takes no more heap than is reserved for it. Checks, for each API and version, the densest requests that its schema allows,
+ * with one array at a time of hundreds of smallest elements. Counted is all that reading allocates, garbage included.
  */
 final class RequestWeightTest {
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client's WebSocket carries, whatever the network makes of it in between. */
+/** Reads the payload of a client's WebSocket, however the network splits it. */
 final class WebSocketReaderTest {
 
     private static final int BINARY = 0x82;
@@ -60,7 +60,7 @@ final class WebSocketReaderTest {
     }
 
     @Test
-    void givesOutWhatTheNewestPingCarried() throws Exception {
+    void returnsThePayloadOfTheNewestPing() throws Exception {
         assertThat(reader.takePing()).isNull();
         read(reader, frame(PING, new byte[] {1}));
         read(reader, frame(PING, new byte[] {2, 3}));
@@ -90,7 +90,7 @@ final class WebSocketReaderTest {
                 "8080 00000000", // a fragment of nothing
                 "82FF 8000000000000000 00000000" // a length below zero
             })
-    void refusesWhatNoClientMaySend(String hex) {
+    void refusesFramesThatNoClientMaySend(String hex) {
         assertFault(hex, WebSocketReader.PROTOCOL_ERROR);
     }
 

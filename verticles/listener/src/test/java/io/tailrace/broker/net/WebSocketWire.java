@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** Kafka's stream of bytes within the JDK's WebSocket: what is a message and what a part of one does not matter to it. */
+/** Kafka's stream of bytes within the JDK's WebSocket: the boundaries of messages and fragments do not matter to it. */
 public final class WebSocketWire implements WebSocket.Listener, AutoCloseable {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -41,7 +41,7 @@ public final class WebSocketWire implements WebSocket.Listener, AutoCloseable {
         return socket;
     }
 
-    /** What came back to a ping. */
+    /** Returns the response to a ping. */
     public CompletableFuture<ByteBuffer> pong() {
         return pong;
     }

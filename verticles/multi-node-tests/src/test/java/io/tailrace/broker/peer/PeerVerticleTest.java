@@ -86,8 +86,8 @@ class PeerVerticleTest {
     }
 
     @Test
-    void givesUpWhatIsNotAnsweredInTimeAndNothingElse() throws Exception {
-        Promise<Buffer> held = Promise.promise(); // also for what comes in after the hasty have given up
+    void failsOnlyCallsWhoseTimeoutHasPassed() throws Exception {
+        Promise<Buffer> held = Promise.promise(); // also for requests that arrive after their timeout
         server.serve(0, request -> held.future());
         await(vertx.deployVerticle(server));
         PeerVerticle client = client(SECRET);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What a voter learns of others by not reaching them. */
+/** How a voter notices that others are unreachable. */
 @Tag("cluster")
 class QuorumTransportTest {
 

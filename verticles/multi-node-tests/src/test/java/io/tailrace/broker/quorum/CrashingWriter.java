@@ -5,7 +5,7 @@ import io.tailrace.broker.quorum.QuorumConfig.Voter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** Appends numbers on from what the log holds, and prints each after it is committed, until it is killed. */
+/** Appends numbers after the last one in the log, and prints each after it is committed, until it is killed. */
 final class CrashingWriter {
 
     private CrashingWriter() {}

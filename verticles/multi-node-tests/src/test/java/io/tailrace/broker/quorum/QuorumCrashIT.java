@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills a process that writes the metadata log, with SIGKILL and at any moment, and looks for what it had been promised. */
+/** Kills a process that writes the metadata log, with SIGKILL and at any moment, and looks for the records that it had seen committed. */
 @Tag("cluster")
 class QuorumCrashIT {
 

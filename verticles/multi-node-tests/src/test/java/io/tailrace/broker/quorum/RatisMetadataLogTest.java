@@ -90,7 +90,7 @@ class RatisMetadataLogTest {
     }
 
     @Test
-    void aNodeThatHasLostItsVoteAndWhatWasKeptOfItIsAMemberAgain() throws Exception {
+    void aNodeThatHasLostItsVoteAndItsCopyIsAMemberAgain() throws Exception {
         try (TestQuorum quorum = new TestQuorum(dir)) {
             quorum.startVoters(3);
             quorum.append("before");

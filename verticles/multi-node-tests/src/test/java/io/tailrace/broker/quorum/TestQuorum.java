@@ -75,7 +75,7 @@ final class TestQuorum implements AutoCloseable {
         listener(1).await(() -> listener(1).leader() == 1);
     }
 
-    /** Starts a node on what it has, or as one that waits to be let in. */
+    /** Starts a node on its existing data, or as one that waits to be let in. */
     void startAgain(int node) throws IOException {
         startAgain(voter(node), "n" + node);
     }
@@ -113,7 +113,7 @@ final class TestQuorum implements AutoCloseable {
         }
     }
 
-    /** What the leader knows of the others. */
+    /** Returns the leader's view of the quorum. */
     QuorumView view() throws InterruptedException {
         return log(leaderId()).describe();
     }
@@ -124,7 +124,7 @@ final class TestQuorum implements AutoCloseable {
         listeners.remove(node);
     }
 
-    /** What one node sends to the other is lost from now on. */
+    /** Drops all further messages from one node to the other. */
     void cut(int from, int to) {
         cutWhile(from, to, () -> true);
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What nodes exchange about partitions that change, and about those that do not. */
+/** The messages that nodes exchange about partitions that change, and about those that do not. */
 @Tag("cluster")
 class CopyingInSessionsTest {
 

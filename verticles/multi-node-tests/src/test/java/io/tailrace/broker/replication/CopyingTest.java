@@ -60,7 +60,7 @@ class CopyingTest {
     }
 
     @Test
-    void acknowledgesWhatAllInSyncReplicasHave() {
+    void acknowledgesRecordsThatAllInSyncReplicasHave() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
 
         List<String> sent = append(1, key, 0, 50);
@@ -85,7 +85,7 @@ class CopyingTest {
     }
 
     @Test
-    void dropsWhatWasNeverCommittedWhenTheOldLeaderComesBack() {
+    void dropsUncommittedRecordsWhenTheOldLeaderComesBack() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         List<String> sent = append(1, key, 0, 10);
 
@@ -108,7 +108,7 @@ class CopyingTest {
 
     /** A consumer that comes from the next leader would begin anew, and commit that. */
     @Test
-    void aLeaderOutOfTouchDoesNotSayWhatIsBeyondItsEnd() {
+    void aLeaderWithoutALeaseDoesNotReportOffsetsBeyondItsEndAsOutOfRange() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         append(1, key, 0, 10);
         assertThat(nodes.get(1).fetched(key, 11)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
@@ -220,9 +220,9 @@ class CopyingTest {
                 .isPresent();
     }
 
-    /** What a node reads in its metadata log may be of long ago: only when it has read of its own start it knows enough to delete. */
+    /** A node's metadata may be stale, so it deletes only after it has read its own registration. */
     @Test
-    void deletesWhatMovedAwayMeanwhileOnlyOnceItIsRegistered() {
+    void deletesAReplicaThatMovedAwayMeanwhileOnlyOnceItIsRegistered() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, List.of(1, 2), 1), 0);
         append(1, key, 0, 5);
         until(() -> isAt(2, key, 5));
@@ -240,7 +240,7 @@ class CopyingTest {
     }
 
     @Test
-    void aFollowerServesWhatIsCommittedAndNothingElse() {
+    void aFollowerServesOnlyCommittedRecords() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         List<String> sent = append(1, key, 0, 10);
         until(() -> nodes.get(3).consumed(key, true).equals(sent));
@@ -301,7 +301,7 @@ class CopyingTest {
     }
 
     @Test
-    void handsOverWhatIsOnADirectoryThatFails() {
+    void handsOverThePartitionsOfAFailedDirectory() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 1), 0);
         shareShard(key);
         List<String> sent = append(1, key, 0, 10);
@@ -321,7 +321,7 @@ class CopyingTest {
     }
 
     @Test
-    void whatWasWrittenAndNotSyncedIsRefused() {
+    void refusesRecordsWhoseSyncFailed() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, List.of(1), 1), 0);
         shareShard(key);
         append(1, key, 0, 10); // one after the other: each synced by the shard's own thread, where the disk is quick

@@ -49,7 +49,7 @@ final class FailingDisk implements Disk {
         failed = directory;
     }
 
-    /** Writes succeed still: what the system has taken is not on the disk. */
+    /** Writes still succeed, but their data does not reach the disk. */
     void failSyncsBelow(Path directory) {
         unsynced = directory;
     }

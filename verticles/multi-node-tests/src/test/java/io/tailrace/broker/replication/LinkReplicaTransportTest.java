@@ -304,7 +304,7 @@ class LinkReplicaTransportTest {
     }
 
     @Test
-    void whatWaitsWhenALeaderStopsIsAnsweredAndNothingAfterIt() throws Exception {
+    void aStoppingLeaderAnswersWaitingFetchesAndNoLaterOnes() throws Exception {
         Node follower = connectedFollower();
         Future<Answer> waiting = follower.fetch(PATIENCE_MS);
         Asked question = nextAsked();

@@ -54,7 +54,7 @@ class ScrubTest {
     }
 
     @Test
-    void aFollowerCopiesAnewWhatHasRottenInItsClosedSegments() throws Exception {
+    void aFollowerCopiesCorruptClosedSegmentsAgain() throws Exception {
         PartitionKey key = topic("followed", NODES);
         List<String> sent = fill(key);
         nodes.get(3).scrub();
@@ -84,7 +84,7 @@ class ScrubTest {
     }
 
     @Test
-    void aFollowerCopiesAnewWhatItCannotLoad() throws Exception {
+    void aFollowerCopiesALogAgainThatItCannotLoad() throws Exception {
         PartitionKey key = topic("loaded", NODES);
         List<String> sent = fill(key);
         Path log = files(3, key).resolve("00000000000000000009.log");

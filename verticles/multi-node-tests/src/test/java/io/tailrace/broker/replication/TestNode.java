@@ -54,7 +54,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** The log shards of one node, and what copies to and from them: real threads, real files, a real bus. */
+/** The log shards of one node, and their replication: real threads, real files, a real bus. */
 final class TestNode implements AutoCloseable {
 
     private static final long REPLICA_LAG_MAX_MS = 1_500;
@@ -185,15 +185,15 @@ final class TestNode implements AutoCloseable {
         return disk;
     }
 
-    /** Appends one record with acks=all; what became of it. */
+    /** Appends one record with acks=all, and returns the result. */
     Append.Result append(PartitionKey partition, String value, long timeoutMs) {
         return append(partition, MemoryRecords.withRecords(Compression.NONE, record(value)), timeoutMs);
     }
 
     /**
-     * As above, by an idempotent producer: the same once more, after an answer that leaves open what became of it, is no second record.
+     * As above, by an idempotent producer: a retry after an unknown outcome writes no second record.
      *
-     * @param sequence counts what the producer writes to the partition, from 0
+     * @param sequence counts the records that the producer writes to the partition, from 0
      */
     Append.Result append(PartitionKey partition, String value, long producerId, int sequence, long timeoutMs) {
         MemoryRecords records =
@@ -249,7 +249,7 @@ final class TestNode implements AutoCloseable {
         return await(bus.ask(bus.shardOf(partition), request)).results().getFirst();
     }
 
-    /** Deletes what is below the offset. */
+    /** Deletes the records below the offset. */
     Future<DeleteRecords.Reply> delete(PartitionKey partition, long beforeOffset, long timeoutMs) {
         long deadlineMs = SteadyClock.nowMs() + timeoutMs;
         return bus.ask(
@@ -257,7 +257,7 @@ final class TestNode implements AutoCloseable {
                 new DeleteRecords(deadlineMs, List.of(new DeleteRecords.Part(partition, beforeOffset))));
     }
 
-    /** What a consumer sees from the start on. */
+    /** Returns the values that a consumer sees from the start on. */
     List<String> consumed(PartitionKey partition) {
         return consumed(partition, false);
     }

@@ -41,7 +41,7 @@ final class TestWire {
         withoutSessions.add(node);
     }
 
-    /** What all fetches and answers have had so far. */
+    /** Returns the size of all fetches and answers so far. */
     long bytes() {
         return bytes.sum();
     }
@@ -51,7 +51,7 @@ final class TestWire {
         return idle;
     }
 
-    /** What reaches the leader: an older node adds no session, and reads none. */
+    /** Returns the fetch as it reaches the leader: an older node adds no session, and reads none. */
     private ReplicaMessage.Fetch arriving(int node, int leaderId, ReplicaMessage.Fetch request) {
         if (!withoutSessions.contains(node) && !withoutSessions.contains(leaderId)) {
             return (ReplicaMessage.Fetch) copy(request);

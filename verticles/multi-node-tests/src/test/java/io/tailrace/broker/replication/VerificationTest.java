@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a shard says before the first batch of a transaction is appended. */
+/** A shard's responses before the first batch of a transaction is appended. */
 @Tag("cluster")
 class VerificationTest {
 
@@ -48,7 +48,7 @@ class VerificationTest {
 
     /** Otherwise the append would pass once the shard knows the topic, and be rejected for good: the coordinator was never asked. */
     @Test
-    void refusesWhatItCannotAppendYet() {
+    void refusesAPartitionThatItDoesNotKnowYet() {
         PartitionKey partition = new PartitionKey(Uuid.randomUuid(), "not heard of yet", 0);
 
         assertThat(node.beginVerification(partition, 7))

@@ -34,8 +34,8 @@ import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
 
 /**
- * What a directory and a bucket have in common, and the faults of buckets. {@code -Dtailrace.s3.endpoint=URL} runs the common tests against that
- * server; it needs a bucket named {@code bucket}, the key {@code test} and the secret {@code test-secret}.
+ * The behaviour that a directory and a bucket share, and the faults of buckets. {@code -Dtailrace.s3.endpoint=URL} runs the common tests against
+ * that server; it needs a bucket named {@code bucket}, the key {@code test} and the secret {@code test-secret}.
  */
 final class ObjectStoreTest {
 
@@ -271,7 +271,7 @@ final class ObjectStoreTest {
     }
 
     @Test
-    void signsWhatARealServerAccepts() throws Exception {
+    void aRealServerAcceptsItsSignatures() throws Exception {
         try (Minio minio = Minio.start(dir.resolve("minio"))) {
             minio.createBucket("bucket");
             AtomicReference<S3Login> login = new AtomicReference<>(new S3Login(Minio.ACCESS_KEY, Minio.SECRET_KEY, ""));

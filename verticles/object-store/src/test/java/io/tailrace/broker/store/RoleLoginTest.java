@@ -182,7 +182,7 @@ final class RoleLoginTest {
             {"AccessKeyId": 7}                              | no key
             {"AccessKeyId":"a","SecretAccessKey":"hidden"}  | Expiration
             """)
-    void namesWhatIsWrongWithAResponseButNoSecret(String response, String reason) {
+    void explainsABadResponseWithoutRevealingSecrets(String response, String reason) {
         fault = response;
         try (ObjectStore store = open("container", response.equals("silent") ? 100 : PATIENCE_MS)) {
             assertThatThrownBy(() -> write(store))

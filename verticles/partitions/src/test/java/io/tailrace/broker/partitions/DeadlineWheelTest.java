@@ -30,7 +30,7 @@ class DeadlineWheelTest {
     }
 
     @Test
-    void expiresWhatIsOverAlreadyWithTheNextTick() {
+    void expiresAPastDeadlineWithTheNextTick() {
         wheel.add(new Named("late"), 500);
 
         assertThat(wheel.nextMs()).isLessThanOrEqualTo(1_000 + 2 * DeadlineWheel.TICK_MS);
@@ -39,7 +39,7 @@ class DeadlineWheelTest {
     }
 
     @Test
-    void forgetsWhatIsCancelled() {
+    void forgetsCancelledDeadlines() {
         Named cancelled = new Named("a");
         wheel.add(cancelled, 1_100);
         wheel.add(new Named("b"), 1_100);
@@ -52,7 +52,7 @@ class DeadlineWheelTest {
     }
 
     @Test
-    void doesNotExpireWhatAnotherOfTheSameTickCancels() {
+    void doesNotExpireADeadlineThatAnotherOfTheSameTickCancels() {
         Named victim = new Named("victim");
         wheel.add(victim, 1_100);
         wheel.add(

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class OpenFileShareTest {
 
     @Test
-    void shardsShareAQuarterOfWhatTheSystemAllows() {
+    void shardsShareAQuarterOfTheOpenFileLimit() {
         assertThat(OpenFileShare.ofShard(20_000, 2)).isEqualTo(2_500);
     }
 

@@ -81,7 +81,7 @@ class RemovedSegmentsTest {
     }
 
     @Test
-    void theOnlyReplicaServesWhatItHas() throws IOException {
+    void theOnlyReplicaServesItsRemainingRecords() throws IOException {
         start(List.of(1), 2);
 
         new LogHoles().searchUntiered(List.of(partition));

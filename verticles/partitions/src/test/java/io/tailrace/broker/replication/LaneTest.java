@@ -38,7 +38,7 @@ class LaneTest {
     }
 
     @Test
-    void allResponsesOfALeaderTake32MiBOrWhatSingleLanesWould() {
+    void allResponsesOfALeaderTake32MiBOrAsMuchAsSingleLanes() {
         for (int followers = 1; followers <= 100; followers++) {
             int nodes = followers + 1;
             assertThat(Lane.ALL.maxResponseBytes(nodes)).isEqualTo(4 << 20);

@@ -44,7 +44,7 @@ class FormationSimulationTest {
         CLOSED,
         /**
          * One name, and nodes beyond {@code cluster.begin.nodes}. Founders that lose all their disks while the others are away
-         * see exactly what they saw at the first start, so only the founders' disks prevent a second cluster.
+         * cannot tell that from the first start, so only the founders' disks prevent a second cluster.
          */
         NAME_WITH_FURTHER_NODES
     }

@@ -96,7 +96,7 @@ final class BusTest {
                 .withMessageContaining("a mistake");
     }
 
-    /** As when a node stops: the shard answers what it has, also to those that stopped before it. */
+    /** As when a node stops: the shard answers its pending requests, also to those that stopped before it. */
     @Test
     void anAskerThatHasEndedKeepsNoAnswerFromOthers(Vertx vertx) throws Exception {
         Bus bus = new Bus(vertx, 1, 1);

@@ -20,7 +20,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** What travels between gateways arrives as it was sent. */
+/** Messages between gateways arrive unchanged. */
 final class NodeCallTest {
 
     private static final PartitionKey PARTITION = new PartitionKey(Uuid.ONE_UUID, "t", 3);

@@ -291,7 +291,7 @@ class ClusterFolderTest {
     }
 
     @Test
-    void aSweepDeletesExactlyWhatNoImageCanList() throws IOException {
+    void aSweepDeletesExactlyTheObjectsThatNoImageCanList() throws IOException {
         List<String> listed = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             if (i % 7 == 0) {

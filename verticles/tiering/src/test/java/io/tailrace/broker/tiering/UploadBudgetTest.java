@@ -18,7 +18,7 @@ class UploadBudgetTest {
     }
 
     @Test
-    void aRaisedRateAppliesToWhatIsStillOwed() {
+    void aRaisedRateAppliesToTheRemainingDebt() {
         assertThat(budget.delayMs(1_000, 0)).isZero();
         budget.charge(64_001_000, 0);
 

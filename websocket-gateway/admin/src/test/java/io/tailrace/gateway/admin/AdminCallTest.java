@@ -18,7 +18,7 @@ final class AdminCallTest {
     }
 
     @Test
-    void findsWhatHasAllWordsInAnyOrderAndCase() {
+    void findsNamesWithAllWordsInAnyOrderAndCase() {
         assertThat(finds("events 33", "team-5.service-33.Events")).isTrue();
         assertThat(finds("SERVICE-3", "team-5.service-33.events")).isTrue();
         assertThat(finds("events 34", "team-5.service-33.events")).isFalse();

@@ -27,7 +27,7 @@ final class SettingAmountTest {
     }
 
     @Test
-    void saysWhatAValueLooksLikeThatItDoesNotUnderstand() {
+    void givesExamplesForAValueThatItCannotParse() {
         assertThatThrownBy(() -> SettingAmount.plain("retention.ms", "2 moons"))
                 .hasMessageContaining("7d, 12h or 60000");
         assertThatThrownBy(() -> SettingAmount.plain("retention.bytes", "7d")).hasMessageContaining("512MB");

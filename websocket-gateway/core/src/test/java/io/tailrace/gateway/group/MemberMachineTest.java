@@ -34,7 +34,7 @@ final class MemberMachineTest {
     private final MemberMachine machine = new MemberMachine();
 
     @Test
-    void joinsWithNothingAndReadsWhatItIsAssigned() {
+    void joinsWithNothingAndReadsAssignedPartitions() {
         assertThat(step(new Started())).containsExactly(new Find());
         assertThat(step(new Found())).containsExactly(new Beat(0, Set.of()));
         assertThat(step(new HeartbeatSucceeded(3, 500, Set.of(0, 1))))
@@ -69,7 +69,7 @@ final class MemberMachineTest {
     }
 
     @Test
-    void reportsWhatItReleasedAfterTheRunningHeartbeat() {
+    void reportsReleasedPartitionsAfterTheRunningHeartbeat() {
         member(0, 1);
         step(new BeatDue());
         step(new HeartbeatSucceeded(3, 500, Set.of(0)));
@@ -79,7 +79,7 @@ final class MemberMachineTest {
     }
 
     @Test
-    void readsAgainWhatIsAssignedAgainWhileItIsReleased() {
+    void readsAPartitionAgainThatIsReassignedDuringItsRelease() {
         member(0, 1);
         step(new BeatDue());
         step(new HeartbeatSucceeded(3, 500, Set.of(0)));
@@ -114,7 +114,7 @@ final class MemberMachineTest {
     }
 
     @Test
-    void givesUpWhatWillNeverDo() {
+    void givesUpAfterAPermanentError() {
         step(new Started());
         step(new Found());
         assertThat(step(new Refused(Errors.GROUP_AUTHORIZATION_FAILED)))

@@ -65,7 +65,7 @@ final class KeyIndexesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void findsWhatAScanFindsAfterChangesOfLeader(long seed) {
+    void agreesWithAScanAfterChangesOfLeader(long seed) {
         Random random = new Random(seed);
         KeyIndexes indexes = open();
         for (int step = 0; step < 40; step++) {

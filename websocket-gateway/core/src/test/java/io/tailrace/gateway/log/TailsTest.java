@@ -74,7 +74,7 @@ final class TailsTest {
         loops.get(PARTITION.shard(SHARDS) % loops.size()).execute(answer);
     }
 
-    /** What a subscription does, in short: see {@code SubscriptionMachine}. */
+    /** A simplified subscription: see {@code SubscriptionMachine}. */
     private final class Member implements TailMember {
         private final Loop loop;
         private final View view;
@@ -101,7 +101,7 @@ final class TailsTest {
                     .toList();
         }
 
-        /** Reads for itself, up to what it takes for the end, and waits there. */
+        /** Reads for itself, up to the end as it knows it, and waits there. */
         void readOn(long end) {
             if (!tailing) {
                 for (; position < end; position++) {

@@ -63,9 +63,9 @@ final class TextTestTest {
         assertThat(fits(wanted, text)).isEqualTo(found);
     }
 
-    /** What is looked for before an expression is tried must be in all that it fits. */
+    /** The literal that is searched for before an expression is tried must occur in every match. */
     @Test
-    void anExpressionFitsWhatItWouldWithoutAShortCut() {
+    void anExpressionMatchesTheSameTextsWithAndWithoutTheShortCut() {
         for (int seed = 0; seed < ROUNDS; seed++) {
             Random random = new Random(seed);
             StringBuilder expression = new StringBuilder();

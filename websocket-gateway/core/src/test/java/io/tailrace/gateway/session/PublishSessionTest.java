@@ -40,7 +40,7 @@ final class PublishSessionTest {
     }
 
     @Test
-    void whatComesWhileALaneWritesGoesInOneBatchBehindIt() {
+    void recordsThatArriveWhileALaneWritesFormItsNextBatch() {
         ready();
         come(1, LANE);
         assertThat(come(2, LANE)).isEmpty();
@@ -87,7 +87,7 @@ final class PublishSessionTest {
     }
 
     @Test
-    void triesAgainWhatMayHaveBeenWrittenUntilItIs() {
+    void retriesAWriteWithAnUnknownOutcomeUntilItSucceeds() {
         ready();
         come(1, LANE);
         come(2, LANE);
@@ -152,7 +152,7 @@ final class PublishSessionTest {
     }
 
     @Test
-    void refusesWhatIsMoreThanTheWindow() {
+    void refusesRecordsBeyondTheWindow() {
         ready();
         for (long seq = 1; seq <= 8; seq++) {
             come(seq, LANE);
@@ -299,7 +299,7 @@ final class PublishSessionTest {
             perform(session.step(new PublishEvent.RecordReceived(seq, lane, record(seq))));
         }
 
-        /** Some of what was said to the client is lost, and all that it has said already. */
+        /** Loses some responses to the client, and all requests that it has already sent. */
         private void reconnect() {
             for (int some = random.nextInt(wire.size() + 1); some > 0; some--) {
                 Object heard = wire.remove();

@@ -28,7 +28,7 @@ final class ReplayAndLiveTest {
     private long deliveredRecords;
     private long largestRead;
 
-    /** What the log is made of, and cannot be taken apart. */
+    /** The size of the log's batches, which cannot be split. */
     private int batchRecords = 1;
 
     @ParameterizedTest
@@ -145,7 +145,7 @@ final class ReplayAndLiveTest {
         return offset - offset % batchRecords;
     }
 
-    /** Of whole batches: with what stands before {@code from} in the first one. */
+    /** Returns whole batches, including the records before {@code from} in the first one. */
     private Chunk<String> chunk(long from, long to) {
         int records = (int) (to - beginOfBatch(from));
         return new Chunk<>(new Position(from, 0), new Position(to, 0), records, records, "");

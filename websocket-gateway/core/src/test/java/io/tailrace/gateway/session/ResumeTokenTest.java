@@ -25,7 +25,7 @@ final class ResumeTokenTest {
     }
 
     @Test
-    void refusesWhatIsNoToken() {
+    void refusesMalformedTokens() {
         String text = TOKEN.text();
         assertThat(ResumeToken.parse("")).isEmpty();
         assertThat(ResumeToken.parse("not base64!")).isEmpty();

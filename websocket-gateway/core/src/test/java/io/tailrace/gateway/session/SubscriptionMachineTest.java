@@ -61,7 +61,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void aSamplerLeavesWhatIsNewAloneUntilItIsTime() {
+    void aSamplerDelaysNewRecordsUntilItsIntervalEnds() {
         SubscriptionMachine<String> machine = new SubscriptionMachine<>(new Credit(10, 1000), new Pace(true, 500));
         machine.step(new Opened<>(Map.of(0, EARLIEST)), 0);
         machine.step(new Located<>(0, Position.at(0)), 0);
@@ -81,7 +81,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void readsNoLongerWhatIsTakenAwayAndForgetsWhatWasOnItsWay() {
+    void stopsReadingARemovedPartitionAndDiscardsItsReadInFlight() {
         SubscriptionMachine<String> machine = reading(10, 1000);
 
         assertThat(machine.step(new PartitionsRemoved<>(Set.of(0)), NOW)).isEmpty();
@@ -98,7 +98,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void leavesTheTailOfWhatIsTakenAway() {
+    void leavesTheTailOfARemovedPartition() {
         SubscriptionMachine<String> machine = live(10, 1000);
 
         assertThat(machine.step(new PartitionsRemoved<>(Set.of(0)), NOW)).containsExactly(new LeaveTail<>(0));
@@ -108,7 +108,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void opensWithNothingAndReadsWhatIsAddedLater() {
+    void opensWithNothingAndReadsPartitionsAddedLater() {
         SubscriptionMachine<String> machine = machine(10, 1000);
 
         assertThat(machine.step(new Opened<>(Map.of()), NOW)).containsExactly(new TellOpened<>());
@@ -178,7 +178,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void takesFromTheTailWhatItsCreditCovers() {
+    void takesRecordsFromTheTailUpToItsCredit() {
         SubscriptionMachine<String> machine = live(5, 1000);
 
         assertThat(machine.step(new TailArrived<>(0, chunk(0, 5)), NOW)).containsExactly(new Deliver<>(0, chunk(0, 5)));
@@ -195,7 +195,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void passesOverWhatItReadBeforeItJoined() {
+    void skipsTailRecordsThatItHasAlreadyRead() {
         SubscriptionMachine<String> machine = live(5, 1000);
         machine.step(new TailArrived<>(0, chunk(0, 3)), NOW);
 
@@ -223,7 +223,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void reportsWhatRetentionDeletedAndContinuesAfterIt() {
+    void reportsRecordsThatRetentionDeletedAndContinuesAfterThem() {
         assertThat(reading(10, 1000).step(new ReadDone<>(0, new ReadOutcome.OutOfRange<>(7, 20)), NOW))
                 .containsExactly(
                         new SendGap<>(0, 0, 7, GapReason.RETENTION),
@@ -231,7 +231,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void reportsWhatANewLeaderReplacedAndReadsItAgain() {
+    void reportsOffsetsThatANewLeaderReplacedAndReadsThemAgain() {
         SubscriptionMachine<String> machine = machine(10, 1000);
         machine.step(new Opened<>(Map.of(0, EARLIEST)), NOW);
         machine.step(new Located<>(0, new Position(9, 3)), NOW);
@@ -243,7 +243,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void retriesWhatIsUnavailableAndReportsItOnce() {
+    void retriesAnUnavailablePartitionAndReportsItOnce() {
         SubscriptionMachine<String> machine = reading(10, 1000);
 
         assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Unavailable<>()), NOW))

@@ -55,7 +55,7 @@ class ShareSubscriptionTest {
         return get(done.future());
     }
 
-    /** What a client hears. */
+    /** Collects the messages to a client. */
     private final class Member implements ShareSubscription.Outlet {
 
         private final BlockingQueue<JsonObject> records = new LinkedBlockingQueue<>();
@@ -135,7 +135,7 @@ class ShareSubscriptionTest {
     }
 
     @Test
-    void othersGetWhatIsOpenWhenItEnds() throws Exception {
+    void othersGetItsUnansweredRecordsWhenItEnds() throws Exception {
         Member first = new Member(5);
         for (int offset = 0; offset < 5; offset++) {
             assertThat(first.next()).isEqualTo(record(offset, 1));

@@ -153,7 +153,7 @@ final class AsyncApiTest {
     }
 
     @Test
-    void itsExamplesAreWhatItDescribes() {
+    void itsExamplesMatchItsSchemas() {
         Stream.of("say", "hear").flatMap(way -> messages(way).stream()).forEach(name -> {
             assertThat(examples(name)).as(name).isNotEmpty();
             examples(name).forEach(AsyncApiTest::assertFits);

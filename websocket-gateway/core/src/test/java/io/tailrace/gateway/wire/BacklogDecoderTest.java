@@ -113,7 +113,7 @@ final class BacklogDecoderTest {
     }
 
     @Test
-    void inCompanyEachGetsWhatItWouldHaveReadAlone() {
+    void eachReaderOfASharedPassGetsTheSameChunkAsAlone() {
         Random random = new Random(7);
         MemoryRecords batches = MemoryRecords.withRecords(5, Compression.gzip().build(), 0, keyed(random, 400));
         List<View> views = List.of(

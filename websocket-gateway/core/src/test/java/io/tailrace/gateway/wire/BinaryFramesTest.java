@@ -88,7 +88,7 @@ final class BinaryFramesTest {
                 "0300017400ffffff7f0000", // a key that is not there
                 "030001740000008080808001" // more headers than bytes
             })
-    void refusesWhatIsNoFrame(String hex) {
+    void refusesMalformedFrames(String hex) {
         assertThatThrownBy(() -> parse(hex))
                 .isInstanceOfSatisfying(
                         BadFrameException.class, bad -> assertThat(bad.code()).isEqualTo(ErrorCode.BAD_FRAME));

@@ -116,7 +116,7 @@ final class ClientFramesTest {
                 "{\"type\":\"pub\",\"seq\":1,\"topic\":\"t\",\"headers\":[[\"h\"]]} | BAD_FRAME",
                 "{\"type\":\"credit\",\"id\":1,\"records\":99999999999999999999} | BAD_FRAME"
             })
-    void saysWhatIsWrong(String text, ErrorCode code) {
+    void explainsWhyAFrameIsInvalid(String text, ErrorCode code) {
         BadFrameException refused =
                 catchThrowableOfType(BadFrameException.class, () -> ClientFrames.parse(text.strip()));
 

@@ -13,12 +13,12 @@ class DeflateOfferTest {
     @ValueSource(
             strings = {
                 "permessage-deflate",
-                "permessage-deflate; client_max_window_bits", // what browsers say
+                "permessage-deflate; client_max_window_bits", // the offer of browsers
                 "Permessage-Deflate;client_max_window_bits=\"10\";server_max_window_bits=15",
                 "x-webkit-deflate-frame, permessage-deflate; server_no_context_takeover; client_no_context_takeover",
                 "permessage-deflate; server_max_window_bits=10, permessage-deflate"
             })
-    void acceptsWhatCanBeHonoured(String header) {
+    void acceptsOffersThatCanBeHonoured(String header) {
         assertThat(DeflateOffer.isAcceptable(header)).isTrue();
     }
 

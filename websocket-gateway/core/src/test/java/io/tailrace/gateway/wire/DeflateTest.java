@@ -64,7 +64,7 @@ class DeflateTest {
     /** RFC 7692, section 7.2.1: these four bytes are left out, and put there again by the other side. */
     @ParameterizedTest
     @ValueSource(ints = {0, 100, 1_000, 300_000})
-    void whatEndsEveryMessageIsLeftOut(int length) {
+    void omitsTheTrailerOfEveryMessage(int length) {
         byte[] piece = Deflate.packed(text(length)).getBytes();
 
         assertThat(Arrays.copyOfRange(piece, Math.max(0, piece.length - 4), piece.length))
@@ -72,7 +72,7 @@ class DeflateTest {
     }
 
     @Test
-    void aPieceDoesNotDependOnWhatWasCompressedBefore() {
+    void aPieceDoesNotDependOnEarlierPieces() {
         Buffer piece = Deflate.packed(text(5_000));
         Deflate.packed(noise(5_000));
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client hands in as JSON is written as it was sent. */
+/** A client's JSON is written as it was sent. */
 final class ExactJsonTest {
 
     @ParameterizedTest
@@ -59,7 +59,7 @@ final class ExactJsonTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "{", "[", "{\"value\":}", "{\"value\":{\"json\":}}", "{\"value\":\"a\"} x", "1"})
-    void refusesWhatIsNoRecord(String text) {
+    void refusesTextThatIsNotARecord(String text) {
         assertThatThrownBy(() -> ClientFrames.records(text)).isInstanceOf(BadFrameException.class);
     }
 

@@ -115,7 +115,7 @@ final class FiltersTest {
                 "{\"json\":{\"\":1}}",
                 "[]"
             })
-    void refusesWhatItCannotDo(String filter) {
+    void refusesUnsupportedFilters(String filter) {
         assertThatThrownBy(() -> Filters.parse(filter)).isInstanceOf(BadFrameException.class);
     }
 

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Reads for one reader alone, chunk after chunk: what it gets in company is compared with that. */
+/** Reads for one reader alone, chunk after chunk: the reference for a shared pass. */
 record OneReader(
         PartitionKey partition, View view, Position from, Credit.Grant grant, List<AbortedTransaction> aborted) {
 

@@ -20,14 +20,14 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
-/** All views at once must be what each of them would be alone. */
+/** Decoding all views at once gives the same results as decoding each alone. */
 final class SharedDecoderTest {
 
     private static final PartitionKey PARTITION = new PartitionKey(Uuid.ONE_UUID, "topic", 3);
     private static final Credit.Grant CHUNK = new Credit.Grant(20, 1 << 16);
 
     @Test
-    void givesEachViewWhatItWouldHaveReadAlone() {
+    void givesEachViewTheSameChunksAsAlone() {
         List<View> views = List.of(
                 View.all(Encoding.JSON_FRAME),
                 View.all(Encoding.EVENTS),
@@ -57,7 +57,7 @@ final class SharedDecoderTest {
     }
 
     @Test
-    void whatIsCompressedForSomeIsTheSameInside() throws Exception {
+    void compressedViewsHaveTheSameContentAsPlainOnes() throws Exception {
         for (Encoding encoding : List.of(Encoding.JSON_FRAME, Encoding.BINARY_FRAME)) {
             View plain = View.all(encoding);
             MemoryRecords batches = MemoryRecords.withRecords(Compression.gzip().build(), records(300));
@@ -155,7 +155,7 @@ final class SharedDecoderTest {
     }
 
     @Test
-    void looksForWhatWasAddedAndNotRemovedInWhateverOrder() {
+    void matchesTheRemainingViewsAfterAddsAndRemovesInAnyOrder() {
         List<View> views = List.of(
                 view("{\"key\":\"k1\"}"),
                 view("{\"key\":\"k1\",\"keyPrefix\":\"k\"}"),

@@ -142,7 +142,8 @@ final class StoredBatchesTest {
             }
             end += count;
         }
-        // What is open is behind the last stable offset, and no reader of committed records sees that, or what follows.
+        // Open transactions lie beyond the last stable offset, so no reader of committed records sees them or later
+        // records.
         long stable = open.values().stream().mapToLong(it -> it.get(0)).min().orElse(end);
         batches.removeIf(it -> batchOf(it).baseOffset() >= stable);
         visible.removeIf(offset -> offset >= stable);
@@ -179,7 +180,7 @@ final class StoredBatchesTest {
     }
 
     @Test
-    void leavesOutWhatCompactionHasEmptied() {
+    void omitsBatchesThatCompactionHasEmptied() {
         ByteBuffer empty = ByteBuffer.allocate(100);
         DefaultRecordBatch.writeEmptyHeader(
                 empty, (byte) 2, 42L, (short) 0, 0, 0, 9, 3, TimestampType.CREATE_TIME, 5, false, false);
@@ -190,7 +191,7 @@ final class StoredBatchesTest {
     }
 
     @Test
-    void whatLiesBeforeThePlaceIsNotGoneOnFrom() {
+    void aBatchBeforeThePositionDoesNotMoveIt() {
         Reader reader = new Reader(View.STORED, Position.at(5), PLENTY);
 
         BacklogDecoder.Pass pass =
@@ -201,7 +202,7 @@ final class StoredBatchesTest {
     }
 
     @Test
-    void eachOfManyGetsWhatItsPlaceAndGrantAskForOfOneReading() {
+    void oneReadServesEachReaderByItsPositionAndGrant() {
         ByteBuffer log = log(batch(0, 7, 5), batch(5, 8, 5), batch(12, 8, 5));
         Reader first = new Reader(View.STORED, new Position(0, 3), LITTLE);
         Reader inside = new Reader(View.STORED, new Position(7, 8), PLENTY);

@@ -17,12 +17,12 @@ import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Whatever a client sends, the parsers return a frame or say what is wrong with it. */
+/** Whatever a client sends, the parsers return a frame or explain why it is invalid. */
 final class StrangeFramesTest {
 
     private static final int TRIES = 30_000;
 
-    /** What is put in place of something else. */
+    /** Replacements for parts of a valid frame. */
     private static final List<String> PARTS = List.of(
             "null",
             "-1",

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class Utf8Test {
 
-    /** One byte that is not plain, of every value and at every place, among bytes at both ends of what is. */
+    /** One byte that is not plain, of every value and at every place, among bytes at both ends of the plain range. */
     @Test
     void findsTheOneByteThatIsNotPlainWhereverItStands() {
         for (int length = 0; length <= 20; length++) {

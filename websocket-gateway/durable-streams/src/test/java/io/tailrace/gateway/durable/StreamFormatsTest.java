@@ -77,7 +77,7 @@ final class StreamFormatsTest {
                 "[\"\n\"]",
                 "{\"a\":\"\\x\"}"
             })
-    void rejectsWhatIsNotOneJsonValue(String body) {
+    void rejectsABodyThatIsNotOneJsonValue(String body) {
         assertThatThrownBy(() -> split(body)).isInstanceOf(BadFrameException.class);
     }
 

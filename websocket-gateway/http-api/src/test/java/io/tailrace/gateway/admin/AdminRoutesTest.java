@@ -42,7 +42,7 @@ final class AdminRoutesTest {
                         .toList());
     }
 
-    /** Generated clients name their methods so, and know what can go wrong. */
+    /** Generated clients name their methods so, and know the possible errors. */
     @Test
     void everyOperationHasItsOwnNameAndListsItsErrors() throws Exception {
         JsonObject paths = paths();

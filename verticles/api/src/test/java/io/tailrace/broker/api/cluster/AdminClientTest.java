@@ -227,7 +227,7 @@ class AdminClientTest {
     }
 
     @Test
-    void listsWhatHasConfiguration() throws Exception {
+    void listsConfigResources() throws Exception {
         createT(1);
         assertThat(get(admin.listConfigResources().all()))
                 .containsExactlyInAnyOrder(

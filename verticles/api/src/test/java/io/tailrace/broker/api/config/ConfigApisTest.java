@@ -95,7 +95,7 @@ class ConfigApisTest {
     }
 
     @Test
-    void describesInEveryVersionAndOnlyWhatIsAskedFor() {
+    void describesOnlyRequestedKeysInEveryVersion() {
         for (short version : ApiKeys.DESCRIBE_CONFIGS.allVersions()) {
             DescribeConfigsRequestData request = new DescribeConfigsRequestData();
             request.resources()
@@ -117,7 +117,7 @@ class ConfigApisTest {
 
     /** Each with a setting of its own. The heap of a small node is 160 MiB, of which requests and answers may take a quarter. */
     @Test
-    void tenThousandTopicsShareWhatIsAlike() {
+    void tenThousandTopicsShareEqualEntries() {
         int count = 10_000;
         DescribeConfigsRequestData request = new DescribeConfigsRequestData();
         List<NewTopic> topics = new ArrayList<>();
@@ -156,7 +156,7 @@ class ConfigApisTest {
     }
 
     @Test
-    void refusesWhatCannotBeDescribed() {
+    void refusesToDescribeAbsentOrInvalidResources() {
         assertThat(Errors.forCode(describe(Type.TOPIC, "absent").errorCode()))
                 .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
         assertThat(Errors.forCode(describe(Type.TOPIC, "a b").errorCode())).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
@@ -343,7 +343,7 @@ class ConfigApisTest {
     }
 
     @Test
-    void listsWhatHasConfiguration() {
+    void listsConfigResources() {
         alter(
                 resource(Type.GROUP, "g", "consumer.session.timeout.ms", OpType.SET, "50000"),
                 resource(Type.CLIENT_METRICS, "m", "interval.ms", OpType.SET, "1000"));

@@ -24,7 +24,7 @@ class FetchSessionsTest {
     private final FetchSessions sessions = new FetchSessions(2, 1_000, ids::incrementAndGet);
 
     @Test
-    void opensASessionAndRemembersWhatItFetches() {
+    void opensASessionAndRemembersItsPartitions() {
         FetchPlan opened = sessions.begin(request(0, 0, 0, 1), true, 0);
         FetchPlan next = sessions.begin(request(opened.sessionId(), 1), true, 1);
 

@@ -86,7 +86,7 @@ class DescribeTopicPartitionsApiTest {
     }
 
     @Test
-    void hidesWhatMustNotBeDescribed() {
+    void hidesUnauthorizedTopics() {
         Authorizer authorizer = Asking.denying(ResourceType.TOPIC, Set.of("a", "absent"), DESCRIBE);
         assertThat(pages(authorizer, 2000)).containsExactly("b0 b1 c0");
         assertThat(pages(authorizer, 2000, "a", "absent", "c"))

@@ -168,7 +168,7 @@ class MetadataApiTest {
     }
 
     @Test
-    void createsOnlyWhatItsSenderMayCreate() {
+    void createsATopicOnlyIfTheSenderIsAuthorized() {
         Authorizer noCreate = (principal, host, operation, type, name) -> operation != CREATE;
         MetadataResponseData response =
                 Asking.ask(api(noCreate, true), 13, topics("new").setAllowAutoTopicCreation(true));
