@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 /** Applications with the reactive client on an in-memory broker. */
 class InMemoryBrokerTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private static Vertx vertx;
 
@@ -61,7 +61,7 @@ class InMemoryBrokerTest {
 
     @AfterEach
     void close() {
-        client.close().await().atMost(PATIENCE);
+        client.close().await().atMost(TIMEOUT);
         broker.close();
     }
 
@@ -70,7 +70,7 @@ class InMemoryBrokerTest {
     }
 
     private void send(String topic, String value) {
-        producer.send(new ProducerRecord<>(topic, value)).await().atMost(PATIENCE);
+        producer.send(new ProducerRecord<>(topic, value)).await().atMost(TIMEOUT);
     }
 
     /** Each ends when the test closes the client. */
@@ -150,11 +150,11 @@ class InMemoryBrokerTest {
         producer.inTransaction(tx -> tx.send(new ProducerRecord<>("bills", "one"))
                         .invoke(sent -> assertThat(broker.records("bills")).isEmpty()))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThatThrownBy(() -> producer.inTransaction(tx -> tx.send(new ProducerRecord<>("bills", "two"))
                                 .chain(sent -> Uni.createFrom().failure(new IllegalStateException("no"))))
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .hasMessageContaining("no");
         assertThat(values(broker.awaitRecords("bills", 1))).containsExactly("one");
     }
@@ -194,7 +194,7 @@ class InMemoryBrokerTest {
                 .completionStage(
                         producer.send(new ProducerRecord<>("bills", "two")).subscribeAsCompletionStage());
         broker.setReachable(true);
-        sent.await().atMost(PATIENCE);
+        sent.await().atMost(TIMEOUT);
         assertThat(values(broker.records("bills"))).containsExactly("one", "two");
     }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("smoke")
 class TailraceExtensionIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static RunningNode first;
 
@@ -30,7 +30,7 @@ class TailraceExtensionIT {
         client.producer(new StringSerializer(), new StringSerializer())
                 .send(new ProducerRecord<>(topic, value))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 
     private static String read(TailraceClient client, String topic) {
@@ -38,7 +38,7 @@ class TailraceExtensionIT {
                 .read(topic, Start.earliest())
                 .toUni()
                 .await()
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .value();
     }
 
@@ -48,7 +48,7 @@ class TailraceExtensionIT {
         assertThat(node).isSameAs(first);
         write(client, orders, "3 apples");
         assertThat(read(client, orders)).isEqualTo("3 apples");
-        assertThat(client.admin().topic(orders).await().atMost(PATIENCE).partitions())
+        assertThat(client.admin().topic(orders).await().atMost(TIMEOUT).partitions())
                 .hasSize(3);
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
+
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
@@ -21,8 +23,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 
 /** A node in this process on a free port, and stock Kafka clients for it. */
 public final class BrokerFixture extends StockClients implements AutoCloseable {
-
-    private static final long PATIENCE_S = 60;
 
     private final Map<String, String> config;
     private Broker broker;
@@ -62,9 +62,10 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
 
     public static <T> T await(io.vertx.core.Future<T> future) {
         try {
-            return future.toCompletionStage().toCompletableFuture().get(PATIENCE_S, TimeUnit.SECONDS);
+            return future.toCompletionStage().toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (TimeoutException e) {
-            throw new AssertionError("no result within " + PATIENCE_S + " s; the threads are:\n" + threadDump(), e);
+            throw new AssertionError(
+                    "no result within " + TIMEOUT.toSeconds() + " s; the threads are:\n" + threadDump(), e);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
@@ -113,7 +114,7 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
     public static List<ConsumerRecord<byte[], byte[]>> pollUntil(
             KafkaConsumer<byte[], byte[]> consumer, Predicate<Collection<ConsumerRecord<byte[], byte[]>>> enough) {
         List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!enough.test(records)) {
             if (System.nanoTime() > deadline) {
                 throw new AssertionError("only " + records.size() + " records came");

@@ -18,7 +18,6 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -58,7 +57,6 @@ final class DamagedStateIT {
     private static final String REVOCATIONS = "__token_revocations";
     private static final TopicPartition NEWS = new TopicPartition("news", 0);
     private static final String SHOP = "Basic " + Base64.getEncoder().encodeToString("shop:secret".getBytes(UTF_8));
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int TIMEOUT_MS = 800_123;
 
     /** For each topic, stored bytes of which the last one gets damaged. */
@@ -170,10 +168,10 @@ final class DamagedStateIT {
                 Admin admin = broker.admin()) {
             int port = broker.httpPort();
             assertThatThrownBy(() -> committed(admin, 3_000)).hasCauseInstanceOf(TimeoutException.class);
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(
-                            Http.get(url(port, "/readyz")).body())
-                    .contains("corrupt", "tokens are rejected")
-                    .contains(topics));
+            await().untilAsserted(
+                            () -> assertThat(Http.get(url(port, "/readyz")).body())
+                                    .contains("corrupt", "tokens are rejected")
+                                    .contains(topics));
             assertThat(get(port, "/v1/topics", revoked).statusCode()).isEqualTo(503);
             assertThat(get(port, "/schemas/ids/1", SHOP).statusCode()).isGreaterThanOrEqualTo(500);
         }
@@ -204,7 +202,7 @@ final class DamagedStateIT {
             flip(segment, Files.readString(segment, ISO_8859_1).indexOf("amount") + 5);
 
             assertThat(Http.get(records + "?last=1").body()).doesNotContain("amoun");
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(
+            await().untilAsserted(() -> assertThat(
                             Http.get(url(broker.httpPort(), "/readyz")).body())
                     .contains("corrupt", "news-0"));
         }
@@ -229,8 +227,7 @@ final class DamagedStateIT {
                 .all()
                 .get();
         admin.createTopics(List.of(new NewTopic("news", 1, (short) 1))).all().get();
-        await().atMost(PATIENCE)
-                .until(() -> get(port, "/v1/topics", SHOP).body().contains("news"));
+        await().until(() -> get(port, "/v1/topics", SHOP).body().contains("news"));
         commit(admin, "billing", 1_234);
         String schema = "{\"type\":\"record\",\"name\":\"R\",\"fields\":[{\"name\":\"amount\",\"type\":\"int\"}]}";
         AvroOrders.register(port, "orders", "AVRO", schema, "authorization", SHOP);
@@ -282,9 +279,7 @@ final class DamagedStateIT {
 
     /** Returns the first response that does not ask for a retry. */
     private static HttpResponse<String> decided(int port, String path, String login) {
-        return await().atMost(PATIENCE)
-                .ignoreExceptions()
-                .until(() -> get(port, path, login), response -> response.statusCode() < 500);
+        return await().ignoreExceptions().until(() -> get(port, path, login), response -> response.statusCode() < 500);
     }
 
     private static JsonObject post(int port, String path, String json) throws Exception {

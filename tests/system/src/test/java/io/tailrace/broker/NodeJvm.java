@@ -41,7 +41,7 @@ public final class NodeJvm {
             "-Djdk.reflect.useNativeAccessorOnly=true",
             "-Dio.netty.tryReflectionSetAccessible=true");
 
-    private static final long PATIENCE_S = 180;
+    private static final long TIMEOUT_S = 180;
 
     /** The JVM's flags for the archive, once it is known whether there is one; guarded by the class. */
     private static List<String> archive;
@@ -139,7 +139,7 @@ public final class NodeJvm {
         command.addAll(List.of(flag, "-cp", jar.toString(), MAIN, "warm-up"));
         Path log = jar.resolveSibling("tests-archive.log");
         Process recording = Command.of(command).start(log);
-        if (!recording.waitFor(PATIENCE_S, TimeUnit.SECONDS)) {
+        if (!recording.waitFor(TIMEOUT_S, TimeUnit.SECONDS)) {
             recording.destroyForcibly().waitFor();
         } else if (recording.exitValue() == 0) {
             return;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
+
 import io.tailrace.support.Command;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +18,6 @@ public final class NodeProcess implements AutoCloseable {
 
     private static final Pattern ADDRESS = Pattern.compile("  Kafka +(\\S+):(\\d+)");
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+) kB");
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(90);
 
     /** The launcher's settings for the C library ({@code bin/tailrace}): memory of very large requests goes back to the system. */
     private static final Map<String, String> MEMORY =
@@ -78,7 +79,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     private static int awaitPort(Process process, Path output) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE_NS;
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (process.isAlive() && System.nanoTime() < deadline) {
             Matcher line = ADDRESS.matcher(Files.readString(output));
             if (line.find()) {

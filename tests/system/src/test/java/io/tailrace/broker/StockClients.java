@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +19,6 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /** Kafka's own clients for whatever broker a test has. */
 public abstract class StockClients {
 
-    private static final long PATIENCE_S = 60;
-
     public abstract String address();
 
     public Admin admin() {
@@ -34,7 +34,7 @@ public abstract class StockClients {
         try (Admin admin = admin()) {
             admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1).configs(configs)))
                     .all()
-                    .get(PATIENCE_S, TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             return new TopicPartition(name, 0);
         } catch (Exception e) {
             throw new AssertionError(e);

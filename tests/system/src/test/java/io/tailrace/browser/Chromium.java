@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
+
 import io.tailrace.support.Eventually;
 import java.io.File;
 import java.io.IOException;
@@ -29,7 +31,6 @@ import org.openqa.selenium.logging.LoggingPreferences;
 final class Chromium implements AutoCloseable {
 
     private static final Path PICTURES = Path.of("target", "pictures");
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /** A host name that browsers do not treat as localhost, so its pages are not a secure context. */
     static final String ELSEWHERE = "console.test";
@@ -118,7 +119,7 @@ final class Chromium implements AutoCloseable {
 
     /** Runs an asynchronous script, which calls its last argument when it is done. */
     Object later(String script) {
-        driver.manage().timeouts().scriptTimeout(PATIENCE);
+        driver.manage().timeouts().scriptTimeout(TIMEOUT);
         return driver.executeAsyncScript(script);
     }
 
@@ -192,7 +193,7 @@ final class Chromium implements AutoCloseable {
     }
 
     private WebElement first(By what, Predicate<WebElement> usable) {
-        return patience(what.toString())
+        return waitFor(what.toString())
                 .until(
                         () -> driver.findElements(what).stream()
                                 .filter(usable)
@@ -202,14 +203,14 @@ final class Chromium implements AutoCloseable {
     }
 
     void until(String what, BooleanSupplier holds) {
-        patience(what).until(holds::getAsBoolean);
+        waitFor(what).until(holds::getAsBoolean);
     }
 
     /** Retries if the page is redrawn during the check. */
-    private static ConditionFactory patience(String what) {
+    private static ConditionFactory waitFor(String what) {
         return Eventually.await()
                 .alias(what)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(100))
                 .ignoreExceptionsInstanceOf(WebDriverException.class);
     }

@@ -35,7 +35,7 @@ final class ReplayIT {
     private static final String TOPIC = "replay-" + System.nanoTime();
 
     /** For so many records, on a machine that does other things too. */
-    private static final Duration PATIENCE = Duration.ofSeconds(120 + RECORDS / 2_000);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120 + RECORDS / 2_000);
 
     /** The value of a record is its offset, so the values themselves reveal duplicate, missing and late records. */
     private static final String PAGE =
@@ -119,7 +119,7 @@ final class ReplayIT {
 
     private static void until(Chromium browser, long count) {
         Eventually.await()
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(200))
                 .failFast(() ->
                         assertThat(browser.run("return window.seen.wrong")).isNull())

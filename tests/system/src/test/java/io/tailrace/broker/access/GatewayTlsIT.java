@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(120)
 final class GatewayTlsIT {
 
-    private static final int PATIENCE_S = 30;
+    private static final int TIMEOUT_S = 30;
 
     @TempDir
     static Path dir;
@@ -178,13 +178,13 @@ final class GatewayTlsIT {
                             return null;
                         }
                     })
-                    .get(PATIENCE_S, TimeUnit.SECONDS);
+                    .get(TIMEOUT_S, TimeUnit.SECONDS);
             socket.sendText("{\"type\":\"hello\"}", true).join();
             socket.sendText(
                             "{\"type\":\"sub\",\"id\":1,\"topic\":\"pushed\",\"from\":\"earliest\",\"credit\":{\"records\":100,\"bytes\":9999}}",
                             true)
                     .join();
-            await().atMost(PATIENCE_S, TimeUnit.SECONDS)
+            await().atMost(TIMEOUT_S, TimeUnit.SECONDS)
                     .until(() -> heard.stream().anyMatch(frame -> frame.contains("by a socket")));
             socket.abort();
             client.shutdownNow();
@@ -210,7 +210,7 @@ final class GatewayTlsIT {
 
     private static String plain(String request) throws Exception {
         try (Socket socket = new Socket("127.0.0.1", node.httpPort())) {
-            socket.setSoTimeout(PATIENCE_S * 1000);
+            socket.setSoTimeout(TIMEOUT_S * 1000);
             socket.getOutputStream().write(request.getBytes(UTF_8));
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
         }
@@ -222,7 +222,7 @@ final class GatewayTlsIT {
         log.start();
         ((Logger) LoggerFactory.getLogger("io.tailrace.broker.CertificateWatch")).addAppender(log);
         put("second");
-        await().atMost(PATIENCE_S, TimeUnit.SECONDS).untilAsserted(() -> {
+        await().atMost(TIMEOUT_S, TimeUnit.SECONDS).untilAsserted(() -> {
             assertThat(shown(node.httpPort())).isEqualTo("CN=second");
             assertThat(shown(Integer.parseInt(node.address("SSL").split(":")[1])))
                     .isEqualTo("CN=second");
@@ -233,18 +233,18 @@ final class GatewayTlsIT {
                 identity,
                 whole.substring(0, whole.indexOf("-----BEGIN CERT"))
                         + other.substring(other.indexOf("-----BEGIN CERT")));
-        await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
+        await().atMost(TIMEOUT_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
                 .anyMatch(line -> line.getFormattedMessage().contains("the key is not that of the certificate")));
         assertThat(shown(node.httpPort())).isEqualTo("CN=second");
 
         new Certificates(dir).identity("expired", 100, "ip:127.0.0.1");
         put("expired");
-        await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
+        await().atMost(TIMEOUT_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
                 .anyMatch(line -> line.getFormattedMessage().contains("has expired")));
         assertThat(shown(node.httpPort())).isEqualTo("CN=second");
 
         put("first");
-        await().atMost(PATIENCE_S, TimeUnit.SECONDS)
+        await().atMost(TIMEOUT_S, TimeUnit.SECONDS)
                 .untilAsserted(() -> assertThat(shown(node.httpPort())).isEqualTo("CN=first"));
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeCertificatesTest {
 
     private static final String SECRET = "a secret of the test";
-    private static final long PATIENCE_MS = 60_000;
 
     @TempDir
     Path dir;
@@ -40,7 +40,7 @@ class NodeCertificatesTest {
     }
 
     private static <T> T done(Future<T> future) throws Exception {
-        return future.toCompletionStage().toCompletableFuture().get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+        return future.toCompletionStage().toCompletableFuture().get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private static NodeTls tls(Path... stores) {
@@ -75,7 +75,8 @@ class NodeCertificatesTest {
             PeerVerticle from =
                     new PeerVerticle(new PeerAddress("127.0.0.1", FreePorts.one()), new PeerSecret(SECRET), way.get(1));
             done(vertx.deployVerticle(from));
-            assertThat(done(from.call(to, 0, Buffer.buffer("x"), PATIENCE_MS))).hasToString("x");
+            assertThat(done(from.call(to, 0, Buffer.buffer("x"), TIMEOUT.toMillis())))
+                    .hasToString("x");
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -24,7 +25,6 @@ import io.vertx.core.Vertx;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -79,8 +79,6 @@ class TokenLoginIT {
         @Override
         public void close() {}
     }
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
     static Path dir;
@@ -198,11 +196,11 @@ class TokenLoginIT {
                 vertx, ClientOptions.of(broker.address("SASL_PLAINTEXT")).withSecurity(brief));
         try {
             await().atMost(60, TimeUnit.SECONDS).until(() -> {
-                assertThat(client.health().await().atMost(PATIENCE).trouble()).isEmpty();
+                assertThat(client.health().await().atMost(TIMEOUT).trouble()).isEmpty();
                 return asked.get() >= 3;
             });
         } finally {
-            client.close().await().atMost(PATIENCE);
+            client.close().await().atMost(TIMEOUT);
             vertx.close().toCompletionStage().toCompletableFuture().join();
         }
     }
@@ -215,9 +213,9 @@ class TokenLoginIT {
             return client.producer(new StringSerializer(), new StringSerializer())
                     .sendAll(Multi.createFrom().range(0, records).map(i -> new ProducerRecord<>("orders", "v" + i)))
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
         } finally {
-            client.close().await().atMost(PATIENCE);
+            client.close().await().atMost(TIMEOUT);
             vertx.close().toCompletionStage().toCompletableFuture().join();
         }
     }

@@ -83,7 +83,7 @@ final class BackupClusterIT {
         List<BrokerFixture> cluster = new ArrayList<>(start("new", nodes.subList(1, 3), 2));
         try (Admin admin = cluster.getFirst().admin()) {
             cluster.addAll(start("new", nodes.subList(0, 1), 1));
-            Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
+            Eventually.await().untilAsserted(() -> assertThat(
                             ClusterProcesses.describe(admin, "ledger").partitions())
                     .allMatch(it -> it.isr().size() == 3));
             assertThat(check(cluster.getFirst())).isEqualTo(commits.get(WRITERS.get(0)) + commits.get(WRITERS.get(1)));
@@ -115,9 +115,7 @@ final class BackupClusterIT {
                 1));
         try (Admin admin = cluster.getFirst().admin();
                 KafkaProducer<byte[], byte[]> producer = cluster.getFirst().producer("transactional.id", "pay")) {
-            Eventually.await()
-                    .atMost(Backups.PATIENCE)
-                    .until(() -> admin.describeCluster().nodes().get().size() == 3);
+            Eventually.await().until(() -> admin.describeCluster().nodes().get().size() == 3);
             admin.createTopics(List.of(
                             new NewTopic(LONELY.topic(), Map.of(0, List.of(3))),
                             new NewTopic(INPUT.topic(), Map.of(0, List.of(1)))))
@@ -134,7 +132,7 @@ final class BackupClusterIT {
                 plain.send(record(INPUT, "k", "later")).get();
             }
             Backups.awaitStatus(cluster.getFirst(), "Problem: ", "(lonely-0 has no leader)", "exit 1");
-            Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> {
+            Eventually.await().untilAsserted(() -> {
                 point.set(backups.awaitPoint());
                 assertThat(backups.restore(
                                 dir.resolve("unused"),
@@ -158,7 +156,7 @@ final class BackupClusterIT {
     }
 
     private void awaitWholePoint(Backups backups) {
-        Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(backups.restore(
+        Eventually.await().untilAsserted(() -> assertThat(backups.restore(
                         dir.resolve("unused"),
                         "--dry-run",
                         "--at",
@@ -206,7 +204,7 @@ final class BackupClusterIT {
                     .toList();
             Instant first;
             try {
-                Eventually.await().atMost(Backups.PATIENCE).until(() -> commits.size() == WRITERS.size());
+                Eventually.await().until(() -> commits.size() == WRITERS.size());
                 first = backups.awaitPoint();
                 awaitPoints(backups, RESTORES / 2 + 10);
                 assertThat(Backups.command(staying, "restore", "topic", "ledger", "--as", "copy"))
@@ -235,7 +233,7 @@ final class BackupClusterIT {
 
     private static void awaitPoints(Backups backups, int more) throws IOException {
         int wanted = backups.points().size() + more;
-        Eventually.await().atMost(Backups.PATIENCE).until(() -> backups.points().size() >= wanted);
+        Eventually.await().until(() -> backups.points().size() >= wanted);
     }
 
     /** Each transaction writes its number to all partitions, and commits the offset behind its first record. One in four is aborted. */

@@ -67,7 +67,7 @@ final class BackupFaultsIT {
     }
 
     private void awaitError(String text) {
-        await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(errors).anyMatch(it -> it.contains(text)));
+        await().untilAsserted(() -> assertThat(errors).anyMatch(it -> it.contains(text)));
     }
 
     @BeforeEach
@@ -302,8 +302,7 @@ final class BackupFaultsIT {
                     .doesNotContain("Warning");
             assertThat(command(node, "restore", "topic", "orders", "--no-retention"))
                     .doesNotContain("Warning");
-            await().atMost(Backups.PATIENCE)
-                    .until(() -> records(node, new TopicPartition("warned", 0)).isEmpty());
+            await().until(() -> records(node, new TopicPartition("warned", 0)).isEmpty());
             assertThat(records(node, new TopicPartition("longer", 0))).containsExactly("0:=v");
             assertThat(records(node, ORDERS)).containsExactly("0:=v");
         }
@@ -318,8 +317,8 @@ final class BackupFaultsIT {
         try (BrokerFixture source = BrokerFixture.start(dir.resolve("source"));
                 BrokerFixture node = start("old")) {
             source.topic("orders", 1);
-            await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(command(node, "mirror", source.address()))
-                    .containsPattern("orders +following"));
+            await().untilAsserted(() ->
+                    assertThat(command(node, "mirror", source.address())).containsPattern("orders +following"));
             backups.awaitPoint();
         }
 
@@ -333,8 +332,7 @@ final class BackupFaultsIT {
                 Admin admin = node.admin()) {
             node.topic("orders", 1);
             write(node, ORDERS, "v", 15);
-            await().atMost(Backups.PATIENCE).ignoreExceptions().untilAsserted(() -> admin.alterShareGroupOffsets(
-                            "workers", Map.of(ORDERS, 10L))
+            await().ignoreExceptions().untilAsserted(() -> admin.alterShareGroupOffsets("workers", Map.of(ORDERS, 10L))
                     .all()
                     .get());
             backups.awaitPoint();

@@ -236,7 +236,7 @@ final class BackupIT {
             producer.send(record(PAYMENTS, "p", "later"));
             producer.commitTransaction();
         }
-        Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(records(restored, PAYMENTS))
+        Eventually.await().untilAsserted(() -> assertThat(records(restored, PAYMENTS))
                 .containsExactly("0:p=committed", "4:p=later"));
         assertThat(producerIds(admin, PAYMENTS).getLast()).isGreaterThan(oldProducerId + 1_000_000_000);
         assertThat(offset(PAYMENTS, OffsetSpec.latest()).leaderEpoch().orElseThrow())
@@ -301,13 +301,11 @@ final class BackupIT {
         Backups late = new Backups(obstacle);
         assertThat(command(restored, "backup", "status")).contains("has no backup", "exit 1");
         try (BrokerFixture node = BrokerFixture.start(dir.resolve("waiting"), late.settings())) {
-            Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
-                            command(node, "backup", "status"))
+            Eventually.await().untilAsserted(() -> assertThat(command(node, "backup", "status"))
                     .contains("no point yet", "Problem: " + obstacle, "exit 1"));
             Files.delete(obstacle);
             late.awaitPoint();
-            Eventually.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
-                            command(node, "backup", "--json"))
+            Eventually.await().untilAsserted(() -> assertThat(command(node, "backup", "--json"))
                     .contains("\"problem\":null", "exit 0"));
             assertThat(new JsonObject(get(node, "v1/admin/backup")).getLong("pointMs"))
                     .isPositive();

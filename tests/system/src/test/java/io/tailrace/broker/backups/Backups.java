@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backups;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -34,7 +35,6 @@ import org.apache.kafka.common.TopicPartition;
 public record Backups(Path place) {
 
     static final String SECRET = "the secret of the tests";
-    static final Duration PATIENCE = Duration.ofSeconds(90);
 
     /** For a node that writes here; {@code more} are pairs of key and value. */
     public String[] settings(String... more) {
@@ -59,7 +59,7 @@ public record Backups(Path place) {
     /** The times of the complete points in all folders, oldest first. */
     List<Instant> points() throws IOException {
         List<Instant> times = new ArrayList<>();
-        try (ObjectStore store = new DirectoryStore(place, PATIENCE.toMillis())) {
+        try (ObjectStore store = new DirectoryStore(place, TIMEOUT.toMillis())) {
             for (String folder : BackupFolder.names(store)) {
                 store.list(folder + "/points", leaf -> PointName.parse(leaf)
                         .filter(PointName::isComplete)
@@ -72,8 +72,7 @@ public record Backups(Path place) {
     /** Waits for a point that has all that happened until now. The next one may have begun earlier, so it takes two. */
     public Instant awaitPoint() {
         Instant now = Instant.now();
-        return await().atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(20))
+        return await().pollInterval(Duration.ofMillis(20))
                 .until(() -> points().stream().filter(now::isBefore).toList(), later -> later.size() >= 2)
                 .getLast();
     }
@@ -106,8 +105,8 @@ public record Backups(Path place) {
 
     /** Waits until {@code tailrace backup status} prints all of these texts. */
     static void awaitStatus(BrokerFixture node, String... texts) {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(command(node, "backup", "status"))
-                .contains(texts));
+        await().untilAsserted(
+                        () -> assertThat(command(node, "backup", "status")).contains(texts));
     }
 
     static List<Path> files(Path root) throws IOException {
@@ -128,15 +127,11 @@ public record Backups(Path place) {
         try (KafkaConsumer<byte[], byte[]> consumer =
                 node.consumer(partition, "isolation.level", "read_committed", "fetch.max.wait.ms", "10")) {
             long end = consumer.endOffsets(List.of(partition)).get(partition);
-            await().atMost(PATIENCE)
-                    .pollInSameThread()
-                    .pollInterval(Duration.ZERO)
-                    .until(() -> {
-                        consumer.poll(Duration.ofMillis(20))
-                                .forEach(
-                                        it -> records.add(it.offset() + ":" + text(it.key()) + "=" + text(it.value())));
-                        return consumer.position(partition) >= end;
-                    });
+            await().pollInSameThread().pollInterval(Duration.ZERO).until(() -> {
+                consumer.poll(Duration.ofMillis(20))
+                        .forEach(it -> records.add(it.offset() + ":" + text(it.key()) + "=" + text(it.value())));
+                return consumer.position(partition) >= end;
+            });
         }
         return records;
     }

@@ -23,7 +23,7 @@ record FinalRead(String bootstrap, List<TopicPartition> partitions, History hist
 
     /** A transaction that cannot be ended would block read_committed consumers for ever. */
     void endTransactions(Collection<String> transactionalIds) throws InterruptedException {
-        long patienceMs = history.nowMs() + 120_000;
+        long deadlineMs = history.nowMs() + 120_000;
         Map<String, Object> uncommitted = new HashMap<>(ConsumerLoop.config(bootstrap));
         uncommitted.put("isolation.level", "read_uncommitted");
         try (KafkaConsumer<ByteBuffer, ByteBuffer> all =
@@ -36,7 +36,7 @@ record FinalRead(String bootstrap, List<TopicPartition> partitions, History hist
             Map<TopicPartition, Long> ends = all.endOffsets(partitions, Duration.ofSeconds(60));
             Map<TopicPartition, Long> stable = Map.of();
             while (!ends.equals(stable)) {
-                if (history.nowMs() > patienceMs) {
+                if (history.nowMs() > deadlineMs) {
                     throw new IllegalStateException(
                             "a transaction stays open: committed readers get to " + stable + " of " + ends);
                 }
@@ -50,7 +50,7 @@ record FinalRead(String bootstrap, List<TopicPartition> partitions, History hist
 
     /** Every partition from its beginning to its end, by a consumer that has seen nothing yet. */
     void readRecords() {
-        long patienceMs = history.nowMs() + 120_000;
+        long deadlineMs = history.nowMs() + 120_000;
         List<Poll> polls = new ArrayList<>();
         try (KafkaConsumer<ByteBuffer, ByteBuffer> consumer = new KafkaConsumer<>(
                 ConsumerLoop.config(bootstrap), new ByteBufferDeserializer(), new ByteBufferDeserializer())) {
@@ -59,7 +59,7 @@ record FinalRead(String bootstrap, List<TopicPartition> partitions, History hist
             Map<TopicPartition, Long> ends = consumer.endOffsets(partitions, Duration.ofSeconds(60));
             while (!ends.entrySet().stream()
                     .allMatch(it -> consumer.position(it.getKey(), Duration.ofSeconds(60)) >= it.getValue())) {
-                if (history.nowMs() > patienceMs) {
+                if (history.nowMs() > deadlineMs) {
                     throw new IllegalStateException("the final reader does not get to " + ends);
                 }
                 List<Seen> seen = new ArrayList<>();

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 final class Nemesis {
 
     /** Generous: a small machine starts three nodes at once. */
-    private static final long PATIENCE_MS = 120_000;
+    private static final long TIMEOUT_MS = 120_000;
 
     private final ClusterProcesses cluster;
     private final Site site;
@@ -80,13 +80,13 @@ final class Nemesis {
     /** Waits until every replica is in sync; mended first. */
     void recover(String after) throws IOException {
         long beganMs = history.nowMs();
-        long patienceMs = beganMs + PATIENCE_MS;
+        long deadlineMs = beganMs + TIMEOUT_MS;
         rest(1_000, 1_001); // a node that was killed and started at once may not have been missed yet
         while (!view.isWhole()) {
             mend(); // a node may have ended by itself, for a good reason such as a broken disk
-            if (history.nowMs() > patienceMs) {
+            if (history.nowMs() > deadlineMs) {
                 throw new IllegalStateException(
-                        "not whole " + PATIENCE_MS + " ms after " + after + ": " + view.describe());
+                        "not whole " + TIMEOUT_MS + " ms after " + after + ": " + view.describe());
             }
             rest(200, 201);
         }
@@ -110,9 +110,9 @@ final class Nemesis {
         for (SegmentCorruption rot : waitedFor) {
             while (!rot.isGone()) {
                 mend();
-                if (history.nowMs() > beganMs + PATIENCE_MS) {
+                if (history.nowMs() > beganMs + TIMEOUT_MS) {
                     throw new IllegalStateException(
-                            rot + " is rotten for " + PATIENCE_MS + " ms, and nobody has noticed");
+                            rot + " is rotten for " + TIMEOUT_MS + " ms, and nobody has noticed");
                 }
                 rest(200, 201);
             }
@@ -356,9 +356,9 @@ final class Nemesis {
     }
 
     private void awaitClosedSegments(Path data) throws IOException {
-        long patienceMs = history.nowMs() + PATIENCE_MS;
+        long deadlineMs = history.nowMs() + TIMEOUT_MS;
         while (SegmentCorruption.closedSegments(data, ChaosRun.TOPIC).isEmpty()) {
-            if (history.nowMs() > patienceMs) {
+            if (history.nowMs() > deadlineMs) {
                 throw new IllegalStateException("no closed segment in " + data + " to be spoiled");
             }
             rest(200, 201);

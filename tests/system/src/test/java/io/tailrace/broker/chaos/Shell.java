@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.TimeUnit;
 
 /** Commands of the operating system, for things that Java has no API for: networks, mounts, frozen file systems. */
 final class Shell {
-
-    private static final long PATIENCE_S = 60;
 
     private Shell() {}
 
@@ -20,7 +20,7 @@ final class Shell {
             process.getOutputStream().close();
             String output =
                     new String(process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
-            if (!process.waitFor(PATIENCE_S, TimeUnit.SECONDS)) {
+            if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 throw new IllegalStateException(String.join(" ", command) + " does not end");
             }

@@ -22,7 +22,7 @@ final class EagerClient implements AutoCloseable {
     private static final String TOPIC = "eager";
 
     /** Nodes may take minutes to start, where an archive of their classes is made first. */
-    private static final int PATIENCE_MS = 600_000;
+    private static final int TIMEOUT_MS = 600_000;
 
     private final Map<String, Object> config = new HashMap<>();
     private final CompletableFuture<Integer> ended;
@@ -32,7 +32,7 @@ final class EagerClient implements AutoCloseable {
     EagerClient(String bootstrap) {
         config.put("bootstrap.servers", bootstrap);
         config.put("transactional.id", "eager");
-        config.put("max.block.ms", PATIENCE_MS);
+        config.put("max.block.ms", TIMEOUT_MS);
         ended = CompletableFuture.supplyAsync(this::run, task -> new Thread(task).start());
     }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ReleasedScriptsIT {
 
     private static final Path SCRIPTS = Path.of("src", "test", "resources", "released");
-    private static final long PATIENCE_S = 180;
+    private static final long TIMEOUT_S = 180;
 
     @TempDir
     static Path dir;
@@ -54,7 +54,7 @@ final class ReleasedScriptsIT {
                 .env("PATH", dir + ":" + System.getenv("PATH"))
                 .env("TAILRACE_SERVER", node.address())
                 .env("HTTP", "http://localhost:" + node.httpPort())
-                .timeout(Duration.ofSeconds(PATIENCE_S))
+                .timeout(Duration.ofSeconds(TIMEOUT_S))
                 .run()
                 .assertSuccess();
     }

@@ -24,7 +24,7 @@ final class Peer implements AutoCloseable {
     /** In place of an answer, the field that gives the outcome. */
     static final String OUTCOME = "outcome";
 
-    private static final int PATIENCE_MS = 10_000;
+    private static final int TIMEOUT_MS = 10_000;
     private static final int TRIES = 40;
     private static final long PAUSE_NS = 15_000_000;
 
@@ -52,9 +52,9 @@ final class Peer implements AutoCloseable {
 
         Connection(int port) throws IOException {
             socket = new Socket();
-            socket.connect(new InetSocketAddress("127.0.0.1", port), PATIENCE_MS);
+            socket.connect(new InetSocketAddress("127.0.0.1", port), TIMEOUT_MS);
             socket.setTcpNoDelay(true);
-            socket.setSoTimeout(PATIENCE_MS);
+            socket.setSoTimeout(TIMEOUT_MS);
             in = new DataInputStream(socket.getInputStream());
         }
     }

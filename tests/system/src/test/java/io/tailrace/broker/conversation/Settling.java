@@ -34,10 +34,10 @@ final class Settling {
     private static final int CONNECTION = 9;
 
     /** Longer than a busy machine takes. */
-    private static final long PATIENCE_NS = 15_000_000_000L;
+    private static final long TIMEOUT_NS = 15_000_000_000L;
 
     /** For a member to begin a rebalance, or a share group to read: one that is refused never does. */
-    private static final long SHORT_PATIENCE_NS = 2_000_000_000L;
+    private static final long SHORT_TIMEOUT_NS = 2_000_000_000L;
 
     /** For the first round of a group to end, as its timer says. */
     private static final long FIRST_ROUND_NS = 100_000_000;
@@ -53,12 +53,12 @@ final class Settling {
             settle(peer, 1e9);
             settle(peer, 2e9);
         } else if (step.later() && step.api() == ApiKeys.JOIN_GROUP) {
-            poll(peer, step(ApiKeys.DESCRIBE_GROUPS), "group_state=PreparingRebalance", SHORT_PATIENCE_NS);
+            poll(peer, step(ApiKeys.DESCRIBE_GROUPS), "group_state=PreparingRebalance", SHORT_TIMEOUT_NS);
             LockSupport.parkNanos(FIRST_ROUND_NS);
         } else if (step.api() == ApiKeys.SHARE_GROUP_HEARTBEAT && firstReads(step)) {
             Object group = step.message().get("group_id");
             Step look = step(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, "groups", List.of(group), "topics", null);
-            poll(peer, look, "partition_index", SHORT_PATIENCE_NS);
+            poll(peer, look, "partition_index", SHORT_TIMEOUT_NS);
         } else if (step.api() == ApiKeys.END_TXN) {
             awaitEnd(peer, step.message().get("transactional_id"));
         }
@@ -76,11 +76,11 @@ final class Settling {
         peer.ask(
                 step(ApiKeys.ALTER_CLIENT_QUOTAS, "entity_type", "client-id", "entity_name", name, "ops.value", value));
         Step look = step(ApiKeys.DESCRIBE_CLIENT_QUOTAS, "components.entity_type", "client-id", "match", name);
-        poll(peer, look, "value=" + value, PATIENCE_NS);
+        poll(peer, look, "value=" + value, TIMEOUT_NS);
     }
 
-    private static void poll(Peer peer, Step look, String wanted, long patienceNs) throws IOException {
-        long deadline = System.nanoTime() + patienceNs;
+    private static void poll(Peer peer, Step look, String wanted, long timeoutNs) throws IOException {
+        long deadline = System.nanoTime() + timeoutNs;
         long pauseNs = PAUSE_NS;
         while (!peer.ask(look).toString().contains(wanted) && System.nanoTime() < deadline) {
             LockSupport.parkNanos(pauseNs);
@@ -91,7 +91,7 @@ final class Settling {
     /** The markers of a transaction may be written after the answer. */
     private static void awaitEnd(Peer peer, Object transactionalId) throws IOException {
         Step look = step(ApiKeys.DESCRIBE_TRANSACTIONS, "transactional_ids", List.of(transactionalId));
-        long deadline = System.nanoTime() + PATIENCE_NS;
+        long deadline = System.nanoTime() + TIMEOUT_NS;
         while (peer.ask(look).toString().contains("transaction_state=Prepare") && System.nanoTime() < deadline) {
             LockSupport.parkNanos(PAUSE_NS);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.foreign;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -25,8 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("foreign-clients")
 @Timeout(300)
 final class ForeignClientsIT {
-
-    private static final long PATIENCE_S = 120;
 
     @TempDir
     static Path dir;
@@ -123,7 +122,7 @@ final class ForeignClientsIT {
                 .redirectOutput(output.toFile())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        assertThat(reader.waitFor(PATIENCE_S, TimeUnit.SECONDS)).isTrue();
+        assertThat(reader.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         assertThat(Files.readAllBytes(output)).isEqualTo(large);
     }
 

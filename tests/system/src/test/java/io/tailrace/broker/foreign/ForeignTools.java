@@ -23,7 +23,7 @@ final class ForeignTools {
     static final Path PYTHON = KAFKAJS.resolve("python/bin/python");
 
     /** Enough for a first build with an empty cache. */
-    private static final long PATIENCE_S = 300;
+    private static final long TIMEOUT_S = 300;
 
     private ForeignTools() {}
 
@@ -110,7 +110,7 @@ final class ForeignTools {
                 .redirectOutput(output.toFile())
                 .start();
         process.getOutputStream().close();
-        if (!process.waitFor(PATIENCE_S, TimeUnit.SECONDS)) {
+        if (!process.waitFor(TIMEOUT_S, TimeUnit.SECONDS)) {
             process.destroyForcibly();
             throw new AssertionError(String.join(" ", command) + " does not end: " + Files.readString(errors));
         }

@@ -58,7 +58,7 @@ final class ProcessFleet implements AutoCloseable {
         }
     }
 
-    private static final Duration PATIENCE = Duration.ofSeconds(150);
+    private static final Duration TIMEOUT = Duration.ofSeconds(150);
     private static final String TOPIC = "shared";
     private static final int RECORDS_PER_SECOND = 200;
     private static final String GROUP = "foreigners";
@@ -177,7 +177,7 @@ final class ProcessFleet implements AutoCloseable {
         List<Member> leaving = List.copyOf(members.subList(0, count));
         leaving.forEach(member -> member.process.destroy());
         for (Member member : leaving) {
-            assertThat(member.process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+            assertThat(member.process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
         }
         members.removeAll(leaving);
@@ -188,7 +188,7 @@ final class ProcessFleet implements AutoCloseable {
         List<Member> dying = List.copyOf(members.subList(0, count));
         dying.forEach(member -> member.process.destroyForcibly());
         for (Member member : dying) {
-            assertThat(member.process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+            assertThat(member.process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
         }
         // No other member can have committed for them: their sessions last for seconds yet.
@@ -203,7 +203,7 @@ final class ProcessFleet implements AutoCloseable {
     private Map<Integer, Long> committed() throws Exception {
         Map<TopicPartition, OffsetAndMetadata> stored = admin.listConsumerGroupOffsets(GROUP)
                 .partitionsToOffsetAndMetadata()
-                .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         Map<Integer, Long> committed = new HashMap<>();
         stored.forEach((partition, offset) -> committed.put(partition.partition(), offset.offset()));
         return committed;
@@ -216,14 +216,14 @@ final class ProcessFleet implements AutoCloseable {
     void untilShared(String when) {
         Map<String, Set<TopicPartition>> now = new HashMap<>();
         await().alias(when)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(200))
                 .ignoreExceptions()
                 .untilAsserted(() -> {
                     ConsumerGroupDescription group = admin.describeConsumerGroups(List.of(GROUP))
                             .describedGroups()
                             .get(GROUP)
-                            .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                            .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                     assertThat(group.groupState()).isEqualTo(GroupState.STABLE);
                     assertThat(group.members()).hasSize(members.size());
                     now.clear();
@@ -242,7 +242,7 @@ final class ProcessFleet implements AutoCloseable {
         Map<Member, Integer> before = new HashMap<>();
         members.forEach(member -> before.put(member, deliveries(member).size()));
         await().alias(when + ": work goes on")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> assertThat(members).allSatisfy(member -> assertThat(deliveries(member))
                         .hasSizeGreaterThan(before.getOrDefault(member, 0))));
@@ -252,7 +252,7 @@ final class ProcessFleet implements AutoCloseable {
         producer.stop();
         assertThat(sends.sends(false)).isEmpty();
         eventually(
-                PATIENCE,
+                TIMEOUT,
                 () -> assertThat(history().unreadCount()).as("unread records").isZero());
     }
 
@@ -356,7 +356,7 @@ final class ProcessFleet implements AutoCloseable {
             member.process
                     .destroyForcibly()
                     .onExit()
-                    .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .join();
         }
         producer.close();

@@ -7,6 +7,7 @@ import static io.tailrace.broker.gateway.RawSocket.FINAL;
 import static io.tailrace.broker.gateway.RawSocket.PING;
 import static io.tailrace.broker.gateway.RawSocket.RSV1;
 import static io.tailrace.broker.gateway.RawSocket.TEXT;
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -40,7 +41,6 @@ final class GatewayCompressionIT {
     private static final String OFFER = "Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits";
     private static final String BINARY_FRAMES = "Sec-WebSocket-Protocol: tailrace.v1.bin";
     private static final int LARGEST = 4 << 20;
-    private static final int PATIENCE_S = 60;
 
     @TempDir
     static Path dir;
@@ -90,7 +90,7 @@ final class GatewayCompressionIT {
         try (KafkaProducer<byte[], byte[]> producer = node.producer("max.request.size", Integer.toString(LARGEST))) {
             for (String value : values()) {
                 producer.send(new ProducerRecord<>(topic, value.getBytes(StandardCharsets.US_ASCII)))
-                        .get(PATIENCE_S, TimeUnit.SECONDS);
+                        .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
         }
     }

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("smoke")
 final class GatewayHttpIT {
 
-    private static final int PATIENCE_S = 30;
+    private static final int TIMEOUT_S = 30;
 
     @TempDir
     static Path dir;
@@ -196,13 +196,13 @@ final class GatewayHttpIT {
                         return null;
                     }
                 })
-                .get(PATIENCE_S, TimeUnit.SECONDS);
-        JsonObject frame = new JsonObject(heard.poll(PATIENCE_S, TimeUnit.SECONDS));
+                .get(TIMEOUT_S, TimeUnit.SECONDS);
+        JsonObject frame = new JsonObject(heard.poll(TIMEOUT_S, TimeUnit.SECONDS));
         assertThat(frame.getString("code")).isEqualTo("not-authorized");
         assertThat(frame.getString("text"))
                 .contains("https://elsewhere.example")
                 .contains("http.allowed.origins");
-        assertThat(heard.poll(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo("4403");
+        assertThat(heard.poll(TIMEOUT_S, TimeUnit.SECONDS)).isEqualTo("4403");
         socket.abort();
     }
 
@@ -323,7 +323,7 @@ final class GatewayHttpIT {
             head.append(line).append("\r\n");
         }
         try (Socket socket = new Socket("localhost", node.httpPort())) {
-            socket.setSoTimeout(PATIENCE_S * 1000);
+            socket.setSoTimeout(TIMEOUT_S * 1000);
             socket.getOutputStream().write((head + "\r\n").getBytes(ISO_8859_1));
             socket.getOutputStream().write(body);
             socket.getOutputStream().flush();

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class KafkaOverWebSocketIT {
 
-    private static final long PATIENCE_S = 60;
+    private static final long TIMEOUT_S = 60;
 
     @TempDir
     static Path dir;
@@ -118,7 +118,7 @@ final class KafkaOverWebSocketIT {
     void answersPings() throws Exception {
         try (WebSocketWire wire = open(node)) {
             wire.socket().sendPing(ByteBuffer.wrap(new byte[] {1, 2, 3})).join();
-            assertThat(wire.pong().get(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo(ByteBuffer.wrap(new byte[] {1, 2, 3}));
+            assertThat(wire.pong().get(TIMEOUT_S, TimeUnit.SECONDS)).isEqualTo(ByteBuffer.wrap(new byte[] {1, 2, 3}));
         }
     }
 
@@ -126,7 +126,7 @@ final class KafkaOverWebSocketIT {
     void closesAConnectionThatSendsText() throws Exception {
         try (WebSocketWire wire = open(node)) {
             wire.socket().sendText("{}", true).join();
-            assertThat(wire.closed().get(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo(1003);
+            assertThat(wire.closed().get(TIMEOUT_S, TimeUnit.SECONDS)).isEqualTo(1003);
         }
     }
 
@@ -134,7 +134,7 @@ final class KafkaOverWebSocketIT {
     void answersACloseFrameWithOne() throws Exception {
         try (WebSocketWire wire = open(node)) {
             wire.socket().sendClose(WebSocket.NORMAL_CLOSURE, "").join();
-            assertThat(wire.closed().get(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo(1000);
+            assertThat(wire.closed().get(TIMEOUT_S, TimeUnit.SECONDS)).isEqualTo(1000);
         }
     }
 
@@ -159,7 +159,7 @@ final class KafkaOverWebSocketIT {
                 ask(open.get(i), ApiKeys.API_VERSIONS, 3, versions(), new ApiVersionsResponseData());
             }
             try (WebSocketWire oneTooMany = open(few)) {
-                oneTooMany.closed().get(PATIENCE_S, TimeUnit.SECONDS);
+                oneTooMany.closed().get(TIMEOUT_S, TimeUnit.SECONDS);
             }
             open.get(0).close();
             // The place is free when the node has seen the end of the other.
@@ -186,13 +186,13 @@ final class KafkaOverWebSocketIT {
             wire.send(behind);
             // A request that has not arrived when a node stops is not answered. The pong shows that both have arrived.
             wire.socket().sendPing(ByteBuffer.allocate(1)).join();
-            wire.pong().get(PATIENCE_S, TimeUnit.SECONDS);
+            wire.pong().get(TIMEOUT_S, TimeUnit.SECONDS);
             CompletableFuture<Void> stopped =
                     CompletableFuture.runAsync(other::close, task -> new Thread(task).start());
             assertThat(wire.receive().getInt()).isEqualTo(7);
             assertThat(wire.receive().getInt()).isEqualTo(8);
-            assertThat(wire.closed().get(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo(1001);
-            stopped.get(PATIENCE_S, TimeUnit.SECONDS);
+            assertThat(wire.closed().get(TIMEOUT_S, TimeUnit.SECONDS)).isEqualTo(1001);
+            stopped.get(TIMEOUT_S, TimeUnit.SECONDS);
         }
     }
 

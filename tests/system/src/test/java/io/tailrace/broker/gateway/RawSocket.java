@@ -25,7 +25,7 @@ final class RawSocket implements AutoCloseable {
     static final int CLOSE = 8;
     static final int PING = 9;
 
-    private static final int PATIENCE_MS = 60_000;
+    private static final int TIMEOUT_MS = 60_000;
     private static final int OPCODE = 0xF;
     private static final int CONTROL = 0x8;
 
@@ -55,7 +55,7 @@ final class RawSocket implements AutoCloseable {
     /** @param headers lines of the request, besides those that must be */
     RawSocket(int port, String... headers) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         in = new DataInputStream(socket.getInputStream());
         String request = "GET /v1/socket HTTP/1.1\r\nHost: localhost:" + port
                 + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"

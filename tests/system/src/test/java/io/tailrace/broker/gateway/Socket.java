@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 /** A blocking client over the JDK's WebSocket that returns frames one at a time. */
 public final class Socket implements WebSocket.Listener, AutoCloseable {
 
-    private static final int PATIENCE_S = 60;
+    private static final int TIMEOUT_S = 60;
 
     private final BlockingQueue<JsonObject> frames = new LinkedBlockingQueue<>();
     private final BlockingQueue<ByteBuffer> binaryFrames = new LinkedBlockingQueue<>();
@@ -99,19 +99,19 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     }
 
     public JsonObject next() throws InterruptedException {
-        JsonObject frame = frames.poll(PATIENCE_S, TimeUnit.SECONDS);
+        JsonObject frame = frames.poll(TIMEOUT_S, TimeUnit.SECONDS);
         assertThat(frame).as("nothing came any more").isNotNull();
         return frame;
     }
 
     public ByteBuffer nextBinary() throws InterruptedException {
-        ByteBuffer frame = binaryFrames.poll(PATIENCE_S, TimeUnit.SECONDS);
+        ByteBuffer frame = binaryFrames.poll(TIMEOUT_S, TimeUnit.SECONDS);
         assertThat(frame).as("nothing came any more but %s", frames).isNotNull();
         return frame;
     }
 
     ByteBuffer nextPong() throws InterruptedException {
-        return pongs.poll(PATIENCE_S, TimeUnit.SECONDS);
+        return pongs.poll(TIMEOUT_S, TimeUnit.SECONDS);
     }
 
     /** Returns a future that completes with the status of the server's close frame. */
@@ -121,7 +121,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
 
     /** Waits for the server's close frame, and returns its status. */
     int closeStatus() throws Exception {
-        return closed.get(PATIENCE_S, TimeUnit.SECONDS);
+        return closed.get(TIMEOUT_S, TimeUnit.SECONDS);
     }
 
     /** Returns the next frame of one of these types, and skips all others. */

@@ -45,7 +45,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 final class ConsumerFleet implements AutoCloseable {
 
     /** A silent member is waited for until its session of 45 s ends. The session restarts when a node has started. */
-    private static final long PATIENCE_S = 150;
+    private static final long TIMEOUT_S = 150;
 
     static final String GROUP = "workers";
 
@@ -82,7 +82,7 @@ final class ConsumerFleet implements AutoCloseable {
         try (Admin admin = admin()) {
             admin.createTopics(List.of(new NewTopic(topic, partitions, replicas)))
                     .all()
-                    .get(PATIENCE_S, TimeUnit.SECONDS);
+                    .get(TIMEOUT_S, TimeUnit.SECONDS);
         }
         this.producer =
                 new NumberedProducer(address, Map.of(), NumberedProducer.partitionsOf(topic, partitions), history);
@@ -137,7 +137,7 @@ final class ConsumerFleet implements AutoCloseable {
 
     private void await(List<Member> ending) throws InterruptedException {
         for (Member member : ending) {
-            member.join(TimeUnit.SECONDS.toMillis(PATIENCE_S));
+            member.join(TimeUnit.SECONDS.toMillis(TIMEOUT_S));
             assertThat(member.isAlive()).as(member.getName()).isFalse();
         }
         members.removeAll(ending);
@@ -186,7 +186,7 @@ final class ConsumerFleet implements AutoCloseable {
     }
 
     private void until(String what, BooleanSupplier holds) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_S);
         while (!holds.getAsBoolean()) {
             assertThat(wrongs).as(what).isEmpty();
             assertThat(System.nanoTime())
@@ -202,7 +202,7 @@ final class ConsumerFleet implements AutoCloseable {
             long beganMs = history.nowMs();
             Map<TopicPartition, OffsetAndMetadata> stored = admin.listConsumerGroupOffsets(group)
                     .partitionsToOffsetAndMetadata()
-                    .get(PATIENCE_S, TimeUnit.SECONDS);
+                    .get(TIMEOUT_S, TimeUnit.SECONDS);
             for (TopicPartition partition : NumberedProducer.partitionsOf(topic, partitions)) {
                 OffsetAndMetadata found = stored.get(partition);
                 history.add(new Committed(group, partition, found == null ? -1 : found.offset(), beganMs));

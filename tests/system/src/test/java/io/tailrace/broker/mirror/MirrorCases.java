@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -443,8 +444,7 @@ abstract class MirrorCases {
                 assertThat(consumer.poll(Duration.ofMillis(50))).isEmpty();
             }
             source.write(partition, "w", 5);
-            assertThat(consumer.poll(MirrorClients.PATIENCE).iterator().next().value())
-                    .isEqualTo("w3");
+            assertThat(consumer.poll(TIMEOUT).iterator().next().value()).isEqualTo("w3");
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,7 +39,6 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Stock clients and commands for one side of a mirror. */
 final class MirrorClients implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofSeconds(120);
 
     final String address;
     final Admin admin;
@@ -135,7 +135,7 @@ final class MirrorClients implements AutoCloseable {
                 consumer("isolation.level", "read_committed", "auto.offset.reset", "earliest")) {
             consumer.assign(List.of(partition));
             long end = consumer.endOffsets(List.of(partition)).get(partition);
-            long deadline = System.nanoTime() + PATIENCE.toNanos();
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
             List<String> records = new ArrayList<>();
             while (consumer.position(partition) < end) {
                 assertThat(System.nanoTime()).as("time to read " + partition).isLessThan(deadline);

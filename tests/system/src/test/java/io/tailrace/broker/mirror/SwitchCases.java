@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,7 +42,7 @@ abstract class SwitchCases extends MirrorCases {
         try (KafkaConsumer<String, String> consumer =
                 source.consumer("group.id", "running", "auto.offset.reset", "earliest", "max.poll.records", "1")) {
             consumer.subscribe(List.of("running"));
-            assertThat(consumer.poll(MirrorClients.PATIENCE)).hasSize(1);
+            assertThat(consumer.poll(TIMEOUT)).hasSize(1);
             assertThat(switchOver("running")).contains("can continue here, in the groups: running");
             try (KafkaProducer<String, String> producer = target.producer("transactional.id", "as-the-member")) {
                 producer.initTransactions();
@@ -104,9 +105,7 @@ abstract class SwitchCases extends MirrorCases {
         Map<String, Object> config = Map.of("bootstrap.servers", target.address, "group.id", "workers");
         try (var worker = new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
             worker.subscribe(List.of("queue"));
-            assertThat(worker.poll(MirrorClients.PATIENCE))
-                    .extracting(it -> it.value())
-                    .containsExactly("v7", "v8", "v9");
+            assertThat(worker.poll(TIMEOUT)).extracting(it -> it.value()).containsExactly("v7", "v8", "v9");
         }
     }
 
@@ -212,7 +211,7 @@ abstract class SwitchCases extends MirrorCases {
                 source.consumer("group.id", "staying", "auto.offset.reset", "earliest", "max.poll.records", "1")) {
             consumer.assign(List.of(partition));
             consumer.seek(partition, 41);
-            assertThat(consumer.poll(MirrorClients.PATIENCE)).hasSize(1);
+            assertThat(consumer.poll(TIMEOUT)).hasSize(1);
             consumer.commitSync();
         }
         assertThat(switchOver("grouped")).contains("offsets of 2 groups", "keep these offsets: moved");
@@ -221,8 +220,7 @@ abstract class SwitchCases extends MirrorCases {
         try (KafkaConsumer<String, String> consumer =
                 target.consumer("group.id", "staying", "auto.offset.reset", "none")) {
             consumer.subscribe(List.of("grouped"));
-            assertThat(consumer.poll(MirrorClients.PATIENCE).iterator().next().value())
-                    .isEqualTo("v42");
+            assertThat(consumer.poll(TIMEOUT).iterator().next().value()).isEqualTo("v42");
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.node;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -36,7 +37,6 @@ final class EarlierDataIT {
 
     private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
     private static final int RECORDS_OF_A_CODEC = 20;
-    private static final long PATIENCE_S = 60;
 
     @TempDir
     Path dir;
@@ -53,19 +53,19 @@ final class EarlierDataIT {
             }
             assertThat(values(node, new TopicPartition("table", 0), 2)).containsExactly("commit 0", "commit 2");
 
-            assertThat(admin.listTopics().names().get(PATIENCE_S, TimeUnit.SECONDS))
+            assertThat(admin.listTopics().names().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .containsExactlyInAnyOrder("plain", "table");
             Map<TopicPartition, OffsetAndMetadata> committed = admin.listConsumerGroupOffsets("v1-group")
                     .partitionsToOffsetAndMetadata()
-                    .get(PATIENCE_S, TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             assertThat(committed.get(new TopicPartition("plain", 0)).offset()).isEqualTo(7);
             assertThat(committed.get(new TopicPartition("plain", 1)).offset()).isEqualTo(9);
-            assertThat(admin.describeUserScramCredentials().all().get(PATIENCE_S, TimeUnit.SECONDS))
+            assertThat(admin.describeUserScramCredentials().all().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .containsOnlyKeys("alice");
 
             try (KafkaProducer<byte[], byte[]> producer = node.producer()) {
                 long offset = producer.send(new ProducerRecord<>("plain", 0, null, bytes("new")))
-                        .get(PATIENCE_S, TimeUnit.SECONDS)
+                        .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                         .offset();
                 assertThat(offset).isEqualTo(50);
             }

@@ -29,7 +29,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /** Programs as users of the first release wrote them, with all that its client offered. They stay as they are: that they compile is half of the test. */
 final class FirstReleasePrograms {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Vertx vertx;
     private final String address;
@@ -45,19 +45,19 @@ final class FirstReleasePrograms {
 
         Producer<String, String> producer = client.producer(new StringSerializer(), new StringSerializer());
         Uni<RecordMetadata> sent = producer.send(new ProducerRecord<>(topic, "hello"));
-        RecordMetadata first = sent.await().atMost(PATIENCE);
+        RecordMetadata first = sent.await().atMost(TIMEOUT);
         Uni<Long> more =
                 producer.sendAll(Multi.createFrom().items("a", "b").map(it -> new ProducerRecord<>(topic, it)));
-        more.await().atMost(PATIENCE);
+        more.await().atMost(TIMEOUT);
 
         Consumer<String, String> consumer = client.consumer(new StringDeserializer(), new StringDeserializer());
         Multi<ConsumerRecord<String, String>> all = consumer.read(topic, Start.earliest());
-        all.select().first(3).collect().last().await().atMost(PATIENCE);
+        all.select().first(3).collect().last().await().atMost(TIMEOUT);
         Multi<ConsumerRecord<String, String>> ends = consumer.readToEnd(topic, Start.at(Instant.EPOCH));
-        ends.collect().asList().await().atMost(PATIENCE);
+        ends.collect().asList().await().atMost(TIMEOUT);
         Multi<ConsumerRecord<String, String>> from =
                 consumer.read(Map.of(new TopicPartition(topic, first.partition()), first.offset() + 1));
-        from.toUni().await().atMost(PATIENCE);
+        from.toUni().await().atMost(TIMEOUT);
 
         Multi<Delivery<String, String>> mine = consumer.join(group, topic);
         List<String> greeted = mine.onItem()
@@ -68,8 +68,8 @@ final class FirstReleasePrograms {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
-        client.close().await().atMost(PATIENCE);
+                .atMost(TIMEOUT);
+        client.close().await().atMost(TIMEOUT);
         return greeted;
     }
 

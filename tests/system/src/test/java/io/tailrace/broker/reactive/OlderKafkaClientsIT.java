@@ -44,7 +44,7 @@ class OlderKafkaClientsIT {
     /** The calls of a typical application. Loaded with its libraries, not with ours. */
     public static final class Application {
 
-        private static final Duration PATIENCE = Duration.ofSeconds(60);
+        private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
         private Application() {}
 
@@ -55,7 +55,7 @@ class OlderKafkaClientsIT {
             client.producer(new StringSerializer(), new StringSerializer())
                     .sendAll(Multi.createFrom().range(0, records).map(i -> new ProducerRecord<>("older", "v" + i)))
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
             int read = client.consumer(new StringDeserializer(), new StringDeserializer())
                     .join("older", "older")
                     .select()
@@ -64,9 +64,9 @@ class OlderKafkaClientsIT {
                     .collect()
                     .asList()
                     .await()
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .size();
-            client.close().await().atMost(PATIENCE);
+            client.close().await().atMost(TIMEOUT);
             vertx.close().toCompletionStage().toCompletableFuture().get();
             return read;
         }

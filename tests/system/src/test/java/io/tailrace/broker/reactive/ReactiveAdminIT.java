@@ -2,6 +2,7 @@
 package io.tailrace.broker.reactive;
 
 import static io.tailrace.broker.AnyBroker.name;
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,7 +20,6 @@ import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,8 +43,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Topics, groups and offsets, looked after with the reactive client alone. */
 class ReactiveAdminIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     @TempDir
     static Path dir;
 
@@ -63,13 +61,13 @@ class ReactiveAdminIT {
 
     @AfterAll
     static void stop() {
-        client.close().await().atMost(PATIENCE);
+        client.close().await().atMost(TIMEOUT);
         BrokerFixture.await(vertx.close());
         broker.close();
     }
 
     private static <T> T get(Uni<T> uni) {
-        return uni.await().atMost(PATIENCE);
+        return uni.await().atMost(TIMEOUT);
     }
 
     @Test
@@ -101,7 +99,7 @@ class ReactiveAdminIT {
         assertThat(get(admin.offsets(topic, Start.latest()))).containsEntry(last, 10L);
 
         get(admin.deleteTopic(topic));
-        await().atMost(PATIENCE).until(() -> !get(admin.topics()).contains(topic));
+        await().until(() -> !get(admin.topics()).contains(topic));
         assertThatThrownBy(() -> get(admin.topic(topic))).isInstanceOf(UnknownTopicOrPartitionException.class);
     }
 
@@ -117,17 +115,16 @@ class ReactiveAdminIT {
         Membership membership = isClassic ? plain.classic() : plain;
         List<Delivery<String, String>> read = take(membership, 4);
         assertThat(read).hasSize(4);
-        await().atMost(PATIENCE).until(() -> get(admin.lag(group)).equals(Map.of(partition, 6L)));
+        await().until(() -> get(admin.lag(group)).equals(Map.of(partition, 6L)));
         assertThat(get(admin.committed(group))).containsExactly(Map.entry(partition, 4L));
         assertThat(get(admin.groups())).contains(group);
 
         get(admin.resetOffsets(group, topic, Start.at(Map.of(partition, 8L))));
         var open = consumer().join(membership.as("me")).subscribe().with(delivery -> {});
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(get(admin.group(group)).members())
-                        .singleElement()
-                        .satisfies(member -> assertThat(member.partitions()).containsExactly(partition))
-                        .satisfies(member -> assertThat(member.instanceId()).contains("me")));
+        await().untilAsserted(() -> assertThat(get(admin.group(group)).members())
+                .singleElement()
+                .satisfies(member -> assertThat(member.partitions()).containsExactly(partition))
+                .satisfies(member -> assertThat(member.instanceId()).contains("me")));
         assertThatThrownBy(() -> get(admin.resetOffsets(group, topic, Start.earliest())))
                 .isInstanceOf(GroupNotEmptyException.class)
                 .hasMessageContaining(group);

@@ -3,6 +3,7 @@ package io.tailrace.broker.reactive;
 
 import static io.tailrace.client.OnFailure.deadLetter;
 import static io.tailrace.client.OnFailure.retry;
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,8 +53,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("smoke")
 class ReactiveClientIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     @RegisterExtension
     private static final ReactiveFixture fixture = new ReactiveFixture();
 
@@ -101,8 +100,8 @@ class ReactiveClientIT {
     void nothingIsSentBeforeASubscription() {
         TopicPartition partition = fixture.broker().topic("lazy", 1);
         Uni<RecordMetadata> sent = producer().send(new ProducerRecord<>("lazy", "a"));
-        assertThat(sent.await().atMost(PATIENCE).offset()).isZero();
-        assertThat(sent.await().atMost(PATIENCE).offset()).isEqualTo(1);
+        assertThat(sent.await().atMost(TIMEOUT).offset()).isZero();
+        assertThat(sent.await().atMost(TIMEOUT).offset()).isEqualTo(1);
         try (KafkaConsumer<byte[], byte[]> reader = fixture.broker().consumer(partition)) {
             assertThat(BrokerFixture.poll(reader, 2)).hasSize(2);
         }
@@ -124,10 +123,10 @@ class ReactiveClientIT {
                     .subscribe()
                     .with(sent -> {});
             await().during(Duration.ofMillis(500))
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .until(taken::get, count -> count >= 50 && count <= 250);
             sending.cancel();
-            lost.close().await().atMost(PATIENCE);
+            lost.close().await().atMost(TIMEOUT);
         }
     }
 
@@ -139,12 +138,12 @@ class ReactiveClientIT {
                 .streams(
                         Multi.createFrom().items(new ProducerRecord<>("broken", "k", "v")),
                         Multi.createFrom().failure(new IllegalStateException("no more")));
-        assertThatThrownBy(() -> producer().sendAll(breaks).await().atMost(PATIENCE))
+        assertThatThrownBy(() -> producer().sendAll(breaks).await().atMost(TIMEOUT))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessage("no more");
         Multi<ProducerRecord<String, String>> misdirected =
                 Multi.createFrom().items(new ProducerRecord<>("broken", 7, "k", "v"));
-        assertThatThrownBy(() -> producer().sendAll(misdirected).await().atMost(PATIENCE))
+        assertThatThrownBy(() -> producer().sendAll(misdirected).await().atMost(TIMEOUT))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -167,9 +166,9 @@ class ReactiveClientIT {
         send(producer(), "demand", 100);
         AssertSubscriber<ConsumerRecord<String, String>> subscriber =
                 consumer().read("demand", Start.earliest()).subscribe().withSubscriber(AssertSubscriber.create(3));
-        subscriber.awaitItems(3, PATIENCE);
+        subscriber.awaitItems(3, TIMEOUT);
         assertThat(subscriber.getItems()).hasSize(3);
-        subscriber.awaitNextItems(20, PATIENCE);
+        subscriber.awaitNextItems(20, TIMEOUT);
         assertThat(subscriber.getItems()).hasSize(23);
         subscriber.cancel();
     }
@@ -186,7 +185,7 @@ class ReactiveClientIT {
                 .first(10)
                 .subscribe()
                 .with(record -> seen.add(Vertx.currentContext())));
-        await().atMost(PATIENCE).until(() -> !seen.isEmpty());
+        await().until(() -> !seen.isEmpty());
         assertThat(seen).containsExactly(mine);
     }
 
@@ -205,13 +204,13 @@ class ReactiveClientIT {
         own.producer(new StringSerializer(), new StringSerializer())
                 .send(record)
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         ConsumerRecord<String, String> read = read("compressed", 1).get(0);
         assertThat(read.key()).isNull();
         assertThat(read.value()).isNull();
         assertThat(read.timestamp()).isEqualTo(1_700_000_000_000L);
         assertThat(read.headers().lastHeader("h").value()).isEqualTo("v".getBytes(UTF_8));
-        own.close().await().atMost(PATIENCE);
+        own.close().await().atMost(TIMEOUT);
     }
 
     @Test
@@ -223,8 +222,8 @@ class ReactiveClientIT {
                 .mapToObj(i -> producer.send(new ProducerRecord<>("large", "y".repeat(500))))
                 .toList();
         Uni<List<RecordMetadata>> others = Uni.join().all(sent).andFailFast();
-        assertThatThrownBy(() -> large.await().atMost(PATIENCE)).isInstanceOf(RecordTooLargeException.class);
-        assertThat(others.await().atMost(PATIENCE)).hasSize(100);
+        assertThatThrownBy(() -> large.await().atMost(TIMEOUT)).isInstanceOf(RecordTooLargeException.class);
+        assertThat(others.await().atMost(TIMEOUT)).hasSize(100);
     }
 
     @Test
@@ -253,10 +252,10 @@ class ReactiveClientIT {
         send(producer(), "shared", 1_000);
         Map<String, Integer> seen = new ConcurrentHashMap<>();
         AssertSubscriber<Delivery<String, String>> first = join(seen);
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(seen).hasSize(1_000));
+        await().untilAsserted(() -> assertThat(seen).hasSize(1_000));
 
         try (Admin admin = fixture.broker().admin()) {
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(admin
+            await().untilAsserted(() -> assertThat(admin
                             .listConsumerGroupOffsets("reactive")
                             .partitionsToOffsetAndMetadata()
                             .get(60, TimeUnit.SECONDS)
@@ -270,12 +269,12 @@ class ReactiveClientIT {
                 .consumer(new TopicPartition("shared", 0), "group.id", "reactive", "group.protocol", "consumer")) {
             kafkas.unsubscribe();
             kafkas.subscribe(List.of("shared"));
-            await().atMost(PATIENCE).until(() -> {
+            await().until(() -> {
                 kafkas.poll(Duration.ofMillis(100));
                 return kafkas.assignment().size() == 2;
             });
             first.cancel();
-            await().atMost(PATIENCE).until(() -> {
+            await().until(() -> {
                 assertThat(kafkas.poll(Duration.ofMillis(100)))
                         .as("all was committed")
                         .isEmpty();
@@ -284,7 +283,7 @@ class ReactiveClientIT {
         }
         AssertSubscriber<Delivery<String, String>> second = join(seen);
         send(producer(), "shared", 1_500);
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(seen).hasSize(1_500));
+        await().untilAsserted(() -> assertThat(seen).hasSize(1_500));
         second.cancel();
         assertThat(seen.values().stream().mapToInt(times -> times).sum()).isEqualTo(2_500);
     }
@@ -294,7 +293,7 @@ class ReactiveClientIT {
         fixture.broker().topic("orders", 3);
         fixture.broker().topic("orders-dead", 1);
         send(producer(), "orders", 1_000);
-        producer().send(new ProducerRecord<>("orders", "k1", "bad")).await().atMost(PATIENCE);
+        producer().send(new ProducerRecord<>("orders", "k1", "bad")).await().atMost(TIMEOUT);
         Map<String, List<String>> done = new ConcurrentHashMap<>();
         AtomicInteger inWork = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
@@ -327,8 +326,7 @@ class ReactiveClientIT {
         assertThat(dead.value()).isEqualTo("bad");
         assertThat(dead.headers().lastHeader("dead-letter-reason").value()).isEqualTo("no such order".getBytes(UTF_8));
         assertThat(badTries).hasValue(3);
-        await().atMost(PATIENCE)
-                .until(() -> done.values().stream().mapToInt(List::size).sum() == 1_000);
+        await().until(() -> done.values().stream().mapToInt(List::size).sum() == 1_000);
         work.cancel();
         for (int key = 0; key < 100; key++) {
             int first = key;
@@ -345,7 +343,7 @@ class ReactiveClientIT {
         fixture.broker().topic("uneven", 2);
         Multi<ProducerRecord<String, String>> records =
                 Multi.createFrom().range(0, 10_000).map(i -> new ProducerRecord<>("uneven", i % 2, "k", "" + i));
-        assertThat(producer().sendAll(records).await().atMost(PATIENCE)).isEqualTo(10_000);
+        assertThat(producer().sendAll(records).await().atMost(TIMEOUT)).isEqualTo(10_000);
         AtomicInteger quick = new AtomicInteger();
         Cancellable work = consumer()
                 .process(
@@ -357,7 +355,7 @@ class ReactiveClientIT {
                 .run()
                 .subscribe()
                 .with(ended -> {});
-        await().atMost(PATIENCE).until(() -> quick.get() == 5_000);
+        await().until(() -> quick.get() == 5_000);
         work.cancel();
     }
 
@@ -376,7 +374,7 @@ class ReactiveClientIT {
     private static void send(Producer<String, String> producer, String topic, int count) {
         Multi<ProducerRecord<String, String>> records =
                 Multi.createFrom().range(0, count).map(i -> new ProducerRecord<>(topic, "k" + i % 100, "" + i));
-        assertThat(producer.sendAll(records).await().atMost(PATIENCE)).isEqualTo(count);
+        assertThat(producer.sendAll(records).await().atMost(TIMEOUT)).isEqualTo(count);
     }
 
     private static List<ConsumerRecord<String, String>> read(String topic, int count) {
@@ -387,7 +385,7 @@ class ReactiveClientIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 
     private static Producer<String, String> producer() {

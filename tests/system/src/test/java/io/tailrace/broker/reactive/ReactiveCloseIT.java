@@ -43,7 +43,9 @@ class ReactiveCloseIT {
 
     private static final int CLIENTS = 12;
     private static final int PARTITIONS = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /** Shorter than the delivery timeout, which must not be the reason that a send ends. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
     private static final String TOPIC = name("work");
     private static final String WHOLES = name("wholes");
     private static final String JOINED = name("joined");
@@ -56,7 +58,7 @@ class ReactiveCloseIT {
     static void write() {
         fixture.broker().topic(TOPIC, PARTITIONS);
         fixture.broker().topic(WHOLES, 1);
-        producer(fixture.client()).sendAll(records(10_000)).await().atMost(PATIENCE);
+        producer(fixture.client()).sendAll(records(10_000)).await().atMost(TIMEOUT);
     }
 
     @Test
@@ -77,7 +79,7 @@ class ReactiveCloseIT {
         producer(fixture.client())
                 .send(new ProducerRecord<>(topic, "open"))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         return topic;
     }
 
@@ -93,7 +95,7 @@ class ReactiveCloseIT {
                     .subscribe()
                     .withSubscriber(AssertSubscriber.create(1))
                     .awaitItems(1, Duration.ofSeconds(20));
-            own.close(Duration.ofMillis(1 + i)).await().atMost(PATIENCE);
+            own.close(Duration.ofMillis(1 + i)).await().atMost(TIMEOUT);
         }
     }
 
@@ -145,8 +147,8 @@ class ReactiveCloseIT {
                 })
                 .subscribeAsCompletionStage();
         begun.join();
-        own.close(PATIENCE).await().atMost(PATIENCE);
-        assertThat(whole).succeedsWithin(PATIENCE);
+        own.close(TIMEOUT).await().atMost(TIMEOUT);
+        assertThat(whole).succeedsWithin(TIMEOUT);
     }
 
     @Test
@@ -162,13 +164,13 @@ class ReactiveCloseIT {
                 .onCancellation()
                 .invoke(() -> cancelled.complete(null));
         CompletableFuture<Long> stream = producer(own).sendAll(silent).subscribeAsCompletionStage();
-        assertThat(asked).succeedsWithin(PATIENCE);
+        assertThat(asked).succeedsWithin(TIMEOUT);
 
-        own.close(PATIENCE).await().atMost(PATIENCE);
+        own.close(TIMEOUT).await().atMost(TIMEOUT);
 
         await().atMost(Duration.ofSeconds(20)).until(stream::isDone);
         assertThat(stream.exceptionNow()).hasMessage("the client is closed");
-        assertThat(cancelled).succeedsWithin(PATIENCE);
+        assertThat(cancelled).succeedsWithin(TIMEOUT);
     }
 
     @Test
@@ -176,12 +178,12 @@ class ReactiveCloseIT {
         TailraceClient own = TailraceClient.create(
                 fixture.vertx(), ClientOptions.of(fixture.broker().address()));
         Producer<String, String> producer = producer(own);
-        own.close(PATIENCE).await().atMost(PATIENCE);
+        own.close(TIMEOUT).await().atMost(TIMEOUT);
 
         CompletableFuture<Long> stream =
                 producer.sendAll(Multi.createFrom().nothing()).subscribeAsCompletionStage();
 
-        await().atMost(PATIENCE).until(stream::isDone);
+        await().atMost(TIMEOUT).until(stream::isDone);
         assertThat(stream.exceptionNow()).hasMessage("the client is closed");
     }
 
@@ -194,7 +196,7 @@ class ReactiveCloseIT {
                 Multi.createFrom().<ProducerRecord<String, String>>safePublisher(subscriber::complete);
         Cancellable stream =
                 producer(fixture.client()).sendAll(late).subscribe().with(count -> {});
-        assertThat(subscriber).succeedsWithin(PATIENCE);
+        assertThat(subscriber).succeedsWithin(TIMEOUT);
 
         stream.cancel();
         Multi.createFrom()
@@ -203,7 +205,7 @@ class ReactiveCloseIT {
                 .invoke(() -> cancelled.complete(null))
                 .subscribe(subscriber.resultNow());
 
-        assertThat(cancelled).succeedsWithin(PATIENCE);
+        assertThat(cancelled).succeedsWithin(TIMEOUT);
     }
 
     /** Reads in two ways, and writes in three, until it is closed. */
@@ -256,7 +258,7 @@ class ReactiveCloseIT {
                     .subscribeAsCompletionStage();
 
             int enough = random.nextInt(demand);
-            await().atMost(PATIENCE).until(() -> acknowledged.size() + begun.get() >= enough);
+            await().atMost(TIMEOUT).until(() -> acknowledged.size() + begun.get() >= enough);
             boolean isCancelled = random.nextInt(4) == 0;
             if (isCancelled) {
                 member.cancel();
@@ -264,19 +266,19 @@ class ReactiveCloseIT {
             if (isTaken.get()) { // else the stream might be endless, so the client does not wait for it
                 written.add(stream);
             }
-            Duration patience = isPatient ? PATIENCE : Duration.ZERO;
-            client.close(patience).await().atMost(PATIENCE);
+            Duration timeout = isPatient ? TIMEOUT : Duration.ZERO;
+            client.close(timeout).await().atMost(TIMEOUT);
 
             int atTheEnd = begun.get();
-            await().atMost(PATIENCE).until(() -> written.stream().allMatch(CompletableFuture::isDone) && work.isDone());
-            await().atMost(PATIENCE).until(stream::isDone);
+            await().atMost(TIMEOUT).until(() -> written.stream().allMatch(CompletableFuture::isDone) && work.isDone());
+            await().atMost(TIMEOUT).until(stream::isDone);
             if (isPatient && stream.isCompletedExceptionally()) {
                 assertThat(stream.exceptionNow()).hasMessage("the client is closed");
             }
             reader.request(Long.MAX_VALUE);
-            await().atMost(PATIENCE).until(() -> hasEnded(reader));
+            await().atMost(TIMEOUT).until(() -> hasEnded(reader));
             member.request(Long.MAX_VALUE);
-            await().atMost(PATIENCE).until(() -> isCancelled || hasEnded(member));
+            await().atMost(TIMEOUT).until(() -> isCancelled || hasEnded(member));
             assertThat(committed(JOINED)).isEqualTo(goOn(joinedAt, acknowledged));
             assertThat(begun).as("nothing begins after the end").hasValue(atTheEnd);
             if (isPatient) {
@@ -334,7 +336,7 @@ class ReactiveCloseIT {
 
     private static Map<TopicPartition, Long> committed(String group) {
         Map<TopicPartition, Long> all = new ConcurrentHashMap<>(
-                fixture.client().admin().committed(group).await().atMost(PATIENCE));
+                fixture.client().admin().committed(group).await().atMost(TIMEOUT));
         for (int partition = 0; partition < PARTITIONS; partition++) {
             all.putIfAbsent(new TopicPartition(TOPIC, partition), 0L);
         }

@@ -2,6 +2,7 @@
 package io.tailrace.broker.reactive;
 
 import static io.tailrace.broker.AnyBroker.name;
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -13,7 +14,6 @@ import io.tailrace.client.Start;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.lang.management.ManagementFactory;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +26,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The memory that the reactive client allocates for a record of 100 bytes: with one object more this fails. */
 class ReactiveCostIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int RECORDS = 20_000;
     private static final int ROUNDS = 20;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -65,14 +64,14 @@ class ReactiveCostIT {
                     .with(there -> written.countDown(), Throwable::printStackTrace);
         }
         try {
-            assertThat(written.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            assertThat(written.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
     }
 
     private static void await(Multi<?> stream) {
-        stream.select().first(RECORDS).onItem().ignoreAsUni().await().atMost(PATIENCE);
+        stream.select().first(RECORDS).onItem().ignoreAsUni().await().atMost(TIMEOUT);
     }
 
     /** The first rounds load and compile the code, so any round within the limit is enough. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.reactive;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.smallrye.mutiny.Multi;
@@ -13,7 +14,6 @@ import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 class ReactiveFailoverIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
     private static final int KEYS = 12;
 
     @TempDir
@@ -85,9 +84,9 @@ class ReactiveFailoverIT {
                     .withSubscriber(AssertSubscriber.create(0));
             try {
                 for (int node : new int[] {1, 2}) {
-                    writing.awaitNextItems(1_000, PATIENCE);
+                    writing.awaitNextItems(1_000, TIMEOUT);
                     cluster.kill(node);
-                    writing.awaitNextItems(1_000, PATIENCE);
+                    writing.awaitNextItems(1_000, TIMEOUT);
                     cluster.start(node, "offsets.topic.num.partitions", "4");
                     try (Admin admin = cluster.admin()) {
                         cluster.eventually(() -> assertThat(ClusterProcesses.describe(admin, "numbers")
@@ -106,7 +105,7 @@ class ReactiveFailoverIT {
             } finally {
                 writing.cancel();
                 reading.cancel();
-                client.close().await().atMost(PATIENCE);
+                client.close().await().atMost(TIMEOUT);
             }
         } finally {
             BrokerFixture.await(vertx.close());
@@ -119,7 +118,7 @@ class ReactiveFailoverIT {
         client.producer(new IntegerSerializer(), new IntegerSerializer())
                 .send(new ProducerRecord<>("apart", 0, 1, 7))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         cluster.kill(3);
         int read = client.consumer(new IntegerDeserializer(), new IntegerDeserializer())
                 .join("late", "apart")
@@ -127,7 +126,7 @@ class ReactiveFailoverIT {
                 .first()
                 .toUni()
                 .await()
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .record()
                 .value();
         assertThat(read).isEqualTo(7);
@@ -144,7 +143,7 @@ class ReactiveFailoverIT {
                 .collect()
                 .last()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(next).hasSize(KEYS);
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.reactive;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
+
 import io.tailrace.broker.AnyBroker;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.client.ClientOptions;
@@ -8,7 +10,6 @@ import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -19,8 +20,6 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /** A broker, and a reactive client of it, for all tests of a class. Members of groups hear of changes soon. */
 final class ReactiveFixture implements BeforeAllCallback, AfterAllCallback {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final Supplier<Vertx> maker;
     private final List<String> settings = new ArrayList<>(List.of("group.consumer.heartbeat.interval.ms", "500"));
@@ -52,7 +51,7 @@ final class ReactiveFixture implements BeforeAllCallback, AfterAllCallback {
         if (client == null) {
             return; // the broker did not start, and the failure says why
         }
-        client.close().await().atMost(PATIENCE);
+        client.close().await().atMost(TIMEOUT);
         BrokerFixture.await(vertx.close());
         broker.close();
         Utils.delete(dir.toFile());

@@ -2,6 +2,7 @@
 package io.tailrace.broker.reactive;
 
 import static io.tailrace.broker.AnyBroker.name;
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -40,8 +41,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** How members of the reactive client take part in groups, by both protocols and beside kafka-clients; and where they read. */
 class ReactiveGroupsIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     @RegisterExtension
     private static final ReactiveFixture fixture = new ReactiveFixture("group.initial.rebalance.delay.ms", "0");
 
@@ -61,7 +60,7 @@ class ReactiveGroupsIT {
         sent = sendUntilWorks(topic, sent, third);
         first.cancel();
         int count = sent;
-        await().atMost(PATIENCE).until(() -> done.size() == count);
+        await().until(() -> done.size() == count);
         second.cancel();
         third.cancel();
         // Records in progress in the cancelled stream are delivered again.
@@ -93,22 +92,21 @@ class ReactiveGroupsIT {
                 new StringDeserializer(),
                 new StringDeserializer())) {
             busy.subscribe(List.of(topic));
-            await().atMost(PATIENCE)
-                    .until(() -> !busy.poll(Duration.ofMillis(100)).isEmpty());
+            await().until(() -> !busy.poll(Duration.ofMillis(100)).isEmpty());
             Delivery<String, String> first = hasty.consumer(new StringDeserializer(), new StringDeserializer())
                     .join(Membership.of(topic, topic).classic())
                     .toUni()
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
             assertThat(first.record().value()).isEqualTo("0");
         }
-        hasty.close().await().atMost(PATIENCE);
+        hasty.close().await().atMost(TIMEOUT);
     }
 
     /** @return how many records there are then */
     private static int sendUntilWorks(String topic, int from, AssertSubscriber<?> member) {
         AtomicInteger sent = new AtomicInteger(from);
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             send(topic, sent.getAndAdd(50), 50);
             return !member.getItems().isEmpty();
         });
@@ -172,7 +170,7 @@ class ReactiveGroupsIT {
         });
         try {
             send(topic, 0, 100);
-            await().atMost(PATIENCE).until(() -> theirs.size() == 100);
+            await().until(() -> theirs.size() == 100);
             theirPartitions.clear();
             AssertSubscriber<Delivery<String, String>> ours = consumer()
                     .join(Membership.of(group, topic).classic())
@@ -185,27 +183,24 @@ class ReactiveGroupsIT {
                 int from = sent;
                 send(topic, from, 100);
                 sent += 100;
-                await().atMost(PATIENCE)
-                        .until(() -> ours.getItems().stream()
-                                                .filter(it -> Integer.parseInt(
-                                                                it.record().value())
-                                                        >= from)
-                                                .count()
-                                        + theirs.stream()
-                                                .filter(it -> Integer.parseInt(it) >= from)
-                                                .count()
-                                >= 100);
+                await().until(() -> ours.getItems().stream()
+                                        .filter(it ->
+                                                Integer.parseInt(it.record().value()) >= from)
+                                        .count()
+                                + theirs.stream()
+                                        .filter(it -> Integer.parseInt(it) >= from)
+                                        .count()
+                        >= 100);
             }
             assertThat(theirPartitions).hasSize(2);
             ends.set(true);
             kafka.join();
             send(topic, sent, 100);
             int last = sent;
-            await().atMost(PATIENCE)
-                    .until(() -> ours.getItems().stream()
-                                    .filter(it -> Integer.parseInt(it.record().value()) >= last)
-                                    .count()
-                            == 100);
+            await().until(() -> ours.getItems().stream()
+                            .filter(it -> Integer.parseInt(it.record().value()) >= last)
+                            .count()
+                    == 100);
             ours.cancel();
         } finally {
             ends.set(true);
@@ -230,7 +225,7 @@ class ReactiveGroupsIT {
         send(prefix + "one", 1, 1);
         fixture.broker().topic(prefix + "two", 1);
         send(prefix + "two", 2, 1);
-        member.awaitItems(2, PATIENCE);
+        member.awaitItems(2, TIMEOUT);
         assertThat(member.getItems()).extracting(it -> it.record().value()).containsExactlyInAnyOrder("1", "2");
         member.cancel();
     }
@@ -248,13 +243,13 @@ class ReactiveGroupsIT {
         var second = consumer().join(plain.as("two").steeredBy(two)).subscribe().withSubscriber(unbounded());
         awaitPartitions(one, 2);
         awaitPartitions(two, 2);
-        Set<TopicPartition> had = one.partitions().await().atMost(PATIENCE);
+        Set<TopicPartition> had = one.partitions().await().atMost(TIMEOUT);
         first.cancel();
-        await().atMost(PATIENCE).until(() -> !isOpen(one));
+        await().until(() -> !isOpen(one));
         Steering again = new Steering();
         var back = consumer().join(plain.as("one").steeredBy(again)).subscribe().withSubscriber(unbounded());
         awaitPartitions(again, 2);
-        assertThat(again.partitions().await().atMost(PATIENCE)).isEqualTo(had);
+        assertThat(again.partitions().await().atMost(TIMEOUT)).isEqualTo(had);
         back.cancel();
         second.cancel();
     }
@@ -293,19 +288,19 @@ class ReactiveGroupsIT {
                 : consumer().read(topic, Start.earliest(), wheel);
         AssertSubscriber<ConsumerRecord<String, String>> items =
                 stream.subscribe().withSubscriber(AssertSubscriber.create(Long.MAX_VALUE));
-        items.awaitItems(20, PATIENCE);
-        wheel.pause(one).await().atMost(PATIENCE);
+        items.awaitItems(20, TIMEOUT);
+        wheel.pause(one).await().atMost(TIMEOUT);
         sendTo(one, 10, 1);
-        wheel.seek(zero, 5).await().atMost(PATIENCE);
-        items.awaitItems(25, PATIENCE);
+        wheel.seek(zero, 5).await().atMost(TIMEOUT);
+        items.awaitItems(25, TIMEOUT);
         assertThat(items.getItems().subList(20, 25))
                 .extracting(ConsumerRecord::offset)
                 .containsExactly(5L, 6L, 7L, 8L, 9L);
-        wheel.resume(one).await().atMost(PATIENCE);
-        items.awaitItems(26, PATIENCE);
+        wheel.resume(one).await().atMost(TIMEOUT);
+        items.awaitItems(26, TIMEOUT);
         assertThat(items.getItems().get(25).partition()).isEqualTo(1);
         items.cancel();
-        assertThatThrownBy(() -> new Steering().partitions().await().atMost(PATIENCE))
+        assertThatThrownBy(() -> new Steering().partitions().await().atMost(TIMEOUT))
                 .isInstanceOf(IllegalStateException.class);
     }
 
@@ -320,7 +315,7 @@ class ReactiveGroupsIT {
                     .send(new ProducerRecord<>(
                             topic, 0, now.minus(Duration.ofMinutes(minutes)).toEpochMilli(), "k", "" + minutes))
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
         }
         String group = name("positions");
         consumer()
@@ -331,13 +326,13 @@ class ReactiveGroupsIT {
                 .collect()
                 .last()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(first(topic, Start.earliest())).isEqualTo("10");
         assertThat(first(topic, Start.ago(Duration.ofSeconds(330)))).isEqualTo("5");
         assertThat(first(topic, Start.at(now.minus(Duration.ofSeconds(150))))).isEqualTo("2");
         assertThat(first(topic, Start.at(Map.of(partition, 9L)))).isEqualTo("1");
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(first(topic, Start.committedBy(group)))
-                .isEqualTo("4"));
+        await().untilAsserted(
+                        () -> assertThat(first(topic, Start.committedBy(group))).isEqualTo("4"));
     }
 
     @Test
@@ -347,16 +342,16 @@ class ReactiveGroupsIT {
         send(topic, 0, 10);
         AssertSubscriber<Delivery<String, String>> member =
                 consumer().join(topic, topic).subscribe().withSubscriber(unbounded());
-        member.awaitItems(10, PATIENCE);
+        member.awaitItems(10, TIMEOUT);
         Membership chosen = Membership.ofPartitions(topic, List.of(new TopicPartition(topic, 0)));
         // The commit comes before toUni(), which ends the stream.
         Uni<?> committed = consumer().join(chosen).call(Delivery::commit).toUni();
-        assertThatThrownBy(() -> committed.await().atMost(PATIENCE))
+        assertThatThrownBy(() -> committed.await().atMost(TIMEOUT))
                 .isInstanceOf(CommitFailedException.class)
                 .hasMessageContaining("has members");
         member.cancel();
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> {
-            committed.await().atMost(PATIENCE);
+        await().ignoreExceptions().until(() -> {
+            committed.await().atMost(TIMEOUT);
             return true;
         });
     }
@@ -367,7 +362,7 @@ class ReactiveGroupsIT {
                 .toUni()
                 .map(ConsumerRecord::value)
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 
     private static boolean isOpen(Steering steering) {
@@ -376,18 +371,17 @@ class ReactiveGroupsIT {
                 .onFailure()
                 .recoverWithItem(false)
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 
     private static void awaitPartitions(Steering steering, int count) {
-        await().atMost(PATIENCE)
-                .until(() -> steering.partitions()
-                                .onFailure()
-                                .recoverWithItem(Set.of())
-                                .await()
-                                .atMost(PATIENCE)
-                                .size()
-                        == count);
+        await().until(() -> steering.partitions()
+                        .onFailure()
+                        .recoverWithItem(Set.of())
+                        .await()
+                        .atMost(TIMEOUT)
+                        .size()
+                == count);
     }
 
     private static void sendTo(TopicPartition partition, int from, int count) {
@@ -396,7 +390,7 @@ class ReactiveGroupsIT {
                     .producer(new StringSerializer(), new StringSerializer())
                     .send(new ProducerRecord<>(partition.topic(), partition.partition(), "k", "" + i))
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
         }
     }
 
@@ -407,7 +401,7 @@ class ReactiveGroupsIT {
                         .range(from, from + count)
                         .map(i -> new ProducerRecord<>(topic, "k" + i, "" + i)))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 
     private static <T> AssertSubscriber<T> unbounded() {

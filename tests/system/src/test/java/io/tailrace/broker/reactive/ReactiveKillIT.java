@@ -44,7 +44,7 @@ class ReactiveKillIT {
     /** {@code -Dtailrace.kills=20} makes a long run of it. */
     private static final int KILLS = Integer.getInteger("tailrace.kills", 3);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(180);
+    private static final Duration TIMEOUT = Duration.ofSeconds(180);
     private static final int KEYS = 100;
     private static final int ORDERS_BETWEEN_KILLS = 1_000;
 
@@ -99,7 +99,7 @@ class ReactiveKillIT {
             services.add(service(1));
             for (int kill = 0; kill < KILLS; kill++) {
                 int enough = sent - random.nextInt(ORDERS_BETWEEN_KILLS);
-                await().atMost(PATIENCE).pollInterval(Duration.ofMillis(100)).until(() -> {
+                await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(100)).until(() -> {
                     assertThat(services).allMatch(Process::isAlive);
                     return bills(client).size() >= enough;
                 });
@@ -111,7 +111,7 @@ class ReactiveKillIT {
                     services.get(victim).destroyForcibly().waitFor();
                 }
                 Map<TopicPartition, Long> known =
-                        client.admin().committed("working").await().atMost(PATIENCE);
+                        client.admin().committed("working").await().atMost(TIMEOUT);
                 committed.put(System.currentTimeMillis(), known);
                 if (victim < 2) {
                     services.set(victim, service(victim));
@@ -119,8 +119,8 @@ class ReactiveKillIT {
                 sent = send(client, sent);
             }
             int all = sent;
-            await().atMost(PATIENCE).until(() -> bills(client).size() >= all);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT).until(() -> bills(client).size() >= all);
+            await().atMost(TIMEOUT)
                     .until(() -> notes().stream()
                                     .filter(Note::isDone)
                                     .map(Note::order)
@@ -135,7 +135,7 @@ class ReactiveKillIT {
             for (Process service : services) {
                 service.destroyForcibly().waitFor(30, TimeUnit.SECONDS);
             }
-            client.close().await().atMost(PATIENCE);
+            client.close().await().atMost(TIMEOUT);
             BrokerFixture.await(vertx.close());
             node.close();
         }
@@ -204,7 +204,7 @@ class ReactiveKillIT {
                         .range(from, from + ORDERS_BETWEEN_KILLS)
                         .map(i -> new ProducerRecord<>("orders", "k" + i % KEYS, "" + i)))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         return from + ORDERS_BETWEEN_KILLS;
     }
 
@@ -215,6 +215,6 @@ class ReactiveKillIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 }

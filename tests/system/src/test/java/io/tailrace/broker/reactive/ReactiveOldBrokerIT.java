@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.reactive;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,7 +16,6 @@ import io.tailrace.client.TailraceClient;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -27,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The reactive client with a broker that only knows old versions of Kafka's protocol. */
 class ReactiveOldBrokerIT {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
     void groupsTransactionsAndLagWorkWithOldVersionsOfTheProtocol(@TempDir Path dir) throws Exception {
@@ -43,12 +41,12 @@ class ReactiveOldBrokerIT {
                 OlderVersions old = new OlderVersions(vertx, port)) {
             old.standBefore(broker.port());
             TailraceClient client = TailraceClient.create(vertx, ClientOptions.of("127.0.0.1:" + port));
-            client.admin().createTopic("orders", 2, 1, Map.of()).await().atMost(PATIENCE);
-            client.admin().createTopic("bills", 1, 1, Map.of()).await().atMost(PATIENCE);
+            client.admin().createTopic("orders", 2, 1, Map.of()).await().atMost(TIMEOUT);
+            client.admin().createTopic("bills", 1, 1, Map.of()).await().atMost(TIMEOUT);
             Producer<String, String> producer = client.producer(new StringSerializer(), new StringSerializer());
             producer.sendAll(Multi.createFrom().range(0, 50).map(i -> new ProducerRecord<>("orders", "k" + i, "" + i)))
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
             Consumer<String, String> consumer = client.consumer(new StringDeserializer(), new StringDeserializer());
             List<Delivery<String, String>> billed = consumer.join("billing", "orders")
                     .onItem()
@@ -61,19 +59,19 @@ class ReactiveOldBrokerIT {
                     .collect()
                     .asList()
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
             assertThat(billed).hasSize(50);
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(
-                            client.admin().lag("billing").await().atMost(PATIENCE))
+            await().untilAsserted(() -> assertThat(
+                            client.admin().lag("billing").await().atMost(TIMEOUT))
                     .isEqualTo(Map.of(new TopicPartition("orders", 0), 0L, new TopicPartition("orders", 1), 0L)));
             // Brokers confirm a transaction a moment before others can read it.
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(consumer.readToEnd("bills", Start.earliest())
+            await().untilAsserted(() -> assertThat(consumer.readToEnd("bills", Start.earliest())
                             .collect()
                             .asList()
                             .await()
-                            .atMost(PATIENCE))
+                            .atMost(TIMEOUT))
                     .hasSize(50));
-            client.close().await().atMost(PATIENCE);
+            client.close().await().atMost(TIMEOUT);
         } finally {
             BrokerFixture.await(vertx.close());
         }

@@ -48,7 +48,8 @@ import reactor.core.publisher.Mono;
 @Isolated("it counts the open files of the whole process")
 class ReactiveReactorIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /** No longer than the transaction timeout, which must not be the reason that a transaction ends. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** {@code -Dtailrace.streams=300} opens and closes more of them. */
     private static final int STREAMS = Integer.getInteger("tailrace.streams", 20);
@@ -66,7 +67,7 @@ class ReactiveReactorIT {
                         Flux.range(0, 1_000).map(i -> SenderRecord.create(topic, null, null, "k" + i % 10, "v" + i, i)))
                 .map(SenderResult::correlationMetadata)
                 .collectList()
-                .block(PATIENCE);
+                .block(TIMEOUT);
         assertThat(written).hasSize(1_000).doesNotHaveDuplicates();
 
         List<String> read = receiver(topic)
@@ -75,14 +76,14 @@ class ReactiveReactorIT {
                 .map(ConsumerRecord::value)
                 .take(1_000)
                 .collectList()
-                .block(PATIENCE);
+                .block(TIMEOUT);
         assertThat(read).hasSize(1_000).doesNotHaveDuplicates();
-        await().atMost(PATIENCE)
-                .until(() -> committed(topic).await().atMost(PATIENCE).values().stream()
+        await().atMost(TIMEOUT)
+                .until(() -> committed(topic).await().atMost(TIMEOUT).values().stream()
                                 .mapToLong(offset -> offset)
                                 .sum()
                         == 1_000);
-        sender.close().block(PATIENCE);
+        sender.close().block(TIMEOUT);
     }
 
     @Test
@@ -95,7 +96,7 @@ class ReactiveReactorIT {
         sender.send(Flux.range(0, 10).map(i -> record(topic, "v" + i)))
                 .doOnNext(result -> written.addAndGet(result.exception() == null ? 1 : 0))
                 .then(sender.close())
-                .block(PATIENCE);
+                .block(TIMEOUT);
 
         assertThat(written).hasValue(10);
     }
@@ -122,15 +123,15 @@ class ReactiveReactorIT {
                 "earliest");
         KafkaReceiver<String, String> receiver = KafkaReceiver.create(
                 ReceiverOptions.<String, String>create(settings).subscription(List.of(topic)));
-        receiver.receive().blockFirst(PATIENCE);
+        receiver.receive().blockFirst(TIMEOUT);
         long before = openFiles();
         for (int i = 0; i < STREAMS; i++) {
-            receiver.receive().blockFirst(PATIENCE);
+            receiver.receive().blockFirst(TIMEOUT);
             KafkaSender<String, String> sender = KafkaSender.create(SenderOptions.create(settings));
-            sender.send(Flux.just(record(topic, "a"))).blockLast(PATIENCE);
+            sender.send(Flux.just(record(topic, "a"))).blockLast(TIMEOUT);
             sender.close();
         }
-        await().atMost(PATIENCE).until(() -> openFiles() < before + 20);
+        await().atMost(TIMEOUT).until(() -> openFiles() < before + 20);
         System.out.printf("%d open files before %d streams, %d after%n", before, STREAMS, openFiles());
     }
 
@@ -156,12 +157,12 @@ class ReactiveReactorIT {
                 .take(10)
                 .collectList()
                 .toFuture();
-        await().atMost(PATIENCE).until(() -> assigned.get() == 2);
+        await().atMost(TIMEOUT).until(() -> assigned.get() == 2);
         write(topic, 10);
-        assertThat(written.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join())
+        assertThat(written.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join())
                 .hasSize(10)
                 .doesNotHaveDuplicates();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(revoked).containsExactlyInAnyOrder(topic + "-0", topic + "-1"));
         assertThat(KafkaReceiver.create(
                                 fixture.client(),
@@ -170,7 +171,7 @@ class ReactiveReactorIT {
                         .receive()
                         .take(11)
                         .collectList()
-                        .block(PATIENCE))
+                        .block(TIMEOUT))
                 .hasSize(11);
     }
 
@@ -182,17 +183,17 @@ class ReactiveReactorIT {
         TopicPartition chosen = new TopicPartition(topic, 1);
         KafkaReceiver<String, String> receiver =
                 KafkaReceiver.create(options(topic).assignment(List.of(chosen)));
-        assertThatThrownBy(() -> receiver.doOnConsumer(Consumer::assignment).block(PATIENCE))
+        assertThatThrownBy(() -> receiver.doOnConsumer(Consumer::assignment).block(TIMEOUT))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("no stream is open");
         List<ReceiverRecord<String, String>> received = new CopyOnWriteArrayList<>();
         var reading = receiver.receive().subscribe(received::add);
         long end = Objects.requireNonNull(receiver.doOnConsumer(consumer -> consumer.endOffsets(List.of(chosen)))
-                .block(PATIENCE)
+                .block(TIMEOUT)
                 .get(chosen));
-        await().atMost(PATIENCE).until(() -> received.size() == end);
+        await().atMost(TIMEOUT).until(() -> received.size() == end);
         assertThat(received).allMatch(record -> record.partition() == 1);
-        received.get(0).receiverOffset().commit().block(PATIENCE);
+        received.get(0).receiverOffset().commit().block(TIMEOUT);
         assertThat(receiver.doOnConsumer(consumer -> {
                             consumer.pause(List.of(chosen));
                             consumer.seekToBeginning(List.of(chosen));
@@ -204,15 +205,15 @@ class ReactiveReactorIT {
                                             .get(chosen)
                                             .offset());
                         })
-                        .block(PATIENCE))
+                        .block(TIMEOUT))
                 .isEqualTo(List.of(Set.of(chosen), Set.of(chosen), 2, 1L));
         assertThat(received).hasSize((int) end);
         receiver.doOnConsumer(consumer -> {
                     consumer.resume(List.of(chosen));
                     return true;
                 })
-                .block(PATIENCE);
-        await().atMost(PATIENCE).until(() -> received.size() == 2 * end);
+                .block(TIMEOUT);
+        await().atMost(TIMEOUT).until(() -> received.size() == 2 * end);
         reading.dispose();
     }
 
@@ -226,8 +227,8 @@ class ReactiveReactorIT {
                 .buffer(5)
                 .concatMap(some -> some.get(4).receiverOffset().commit().thenReturn(some))
                 .take(2)
-                .blockLast(PATIENCE);
-        assertThat(committed(topic).await().atMost(PATIENCE)).containsValue(10L);
+                .blockLast(TIMEOUT);
+        assertThat(committed(topic).await().atMost(TIMEOUT)).containsValue(10L);
     }
 
     @Test
@@ -251,19 +252,19 @@ class ReactiveReactorIT {
         var reading = KafkaReceiver.create(options(orders).subscription(List.of(orders)))
                 .receive()
                 .subscribe(record -> offsets.add(record.offset()));
-        await().atMost(PATIENCE).until(() -> offsets.size() == 5);
+        await().atMost(TIMEOUT).until(() -> offsets.size() == 5);
         for (int i = 1; i <= 2; i++) {
             transactions
                     .begin()
                     .then(transactions.sendOffsets(Map.of(partition, new OffsetAndMetadata(2 * i)), orders))
                     .then(i == 1 ? transactions.commit() : transactions.abort())
-                    .block(PATIENCE);
+                    .block(TIMEOUT);
         }
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(committed(orders).await().atMost(PATIENCE)).containsEntry(partition, 2L));
+                        assertThat(committed(orders).await().atMost(TIMEOUT)).containsEntry(partition, 2L));
         reading.dispose();
-        sender.close().block(PATIENCE);
+        sender.close().block(TIMEOUT);
     }
 
     @Test
@@ -275,14 +276,14 @@ class ReactiveReactorIT {
                 .send(Flux.just("a", "b").map(value -> new ProducerRecord<>(topic, value)))
                 .sendTransactionally(Flux.just(Flux.just("c", "d").map(value -> new ProducerRecord<>(topic, value))))
                 .then()
-                .block(PATIENCE);
+                .block(TIMEOUT);
         assertThat(receiver(topic)
                         .receiveBatch()
                         .concatMap(records -> records)
                         .map(ConsumerRecord::value)
                         .take(4)
                         .collectList()
-                        .block(PATIENCE))
+                        .block(TIMEOUT))
                 .containsExactly("a", "b", "c", "d");
     }
 
@@ -295,7 +296,7 @@ class ReactiveReactorIT {
                 .send(Flux.just("a", "b".repeat(5_000), "c").map(value -> record(topic, value)))
                 .map(result -> result.correlationMetadata() + (result.exception() == null ? " written" : " refused"))
                 .collectList()
-                .block(PATIENCE);
+                .block(TIMEOUT);
         assertThat(results).containsExactlyInAnyOrder("a written", "b refused", "c written");
     }
 
@@ -318,10 +319,10 @@ class ReactiveReactorIT {
                                 .map(offsets -> offsets.get(partition)))
                 .take(4)
                 .collectList()
-                .block(PATIENCE);
+                .block(TIMEOUT);
         assertThat(committed).containsExactly(1L, 2L, 3L, 3L);
-        all.get(0).receiverOffset().commit().block(PATIENCE);
-        assertThatThrownBy(() -> all.get(3).receiverOffset().commit().block(PATIENCE))
+        all.get(0).receiverOffset().commit().block(TIMEOUT);
+        assertThatThrownBy(() -> all.get(3).receiverOffset().commit().block(TIMEOUT))
                 .isInstanceOf(CommitFailedException.class)
                 .hasMessageContaining("offset 3");
         assertThat(receiver(topic)
@@ -329,7 +330,7 @@ class ReactiveReactorIT {
                         .take(2)
                         .map(ConsumerRecord::offset)
                         .collectList()
-                        .block(PATIENCE))
+                        .block(TIMEOUT))
                 .containsExactly(3L, 4L);
     }
 
@@ -347,10 +348,10 @@ class ReactiveReactorIT {
         assertThatThrownBy(() -> sender.sendTransactionally(Flux.fromIterable(batches))
                         .concatMap(written -> written.map(SenderResult::correlationMetadata))
                         .doOnNext(results::add)
-                        .blockLast(PATIENCE))
+                        .blockLast(TIMEOUT))
                 .isInstanceOf(RecordTooLargeException.class);
         assertThat(results).containsExactlyInAnyOrder("a", "b");
-        sender.sendTransactionally(Flux.just(batches.get(2))).blockLast(PATIENCE);
+        sender.sendTransactionally(Flux.just(batches.get(2))).blockLast(TIMEOUT);
         assertThat(transacted(topic, 3)).containsExactlyInAnyOrder("a", "b", "d");
     }
 
@@ -379,9 +380,9 @@ class ReactiveReactorIT {
                 .onErrorResume(failure -> transactions.abort().then(Mono.error(failure)))
                 .retry()
                 .subscribe();
-        await().atMost(PATIENCE).until(() -> done.get() >= 2_000);
+        await().atMost(TIMEOUT).until(() -> done.get() >= 2_000);
         billing.dispose();
-        sender.close().block(PATIENCE);
+        sender.close().block(TIMEOUT);
         assertThat(begun).hasValueGreaterThan(2_000);
         assertThat(transacted(bills, 2_000)).hasSize(2_000).doesNotHaveDuplicates();
     }
@@ -393,7 +394,7 @@ class ReactiveReactorIT {
     private static void write(String topic, int records) {
         KafkaSender.create(fixture.client(), SenderOptions.<String, String>create())
                 .send(Flux.range(0, records).map(i -> SenderRecord.create(topic, null, null, "k" + i, "v" + i, i)))
-                .blockLast(PATIENCE);
+                .blockLast(TIMEOUT);
     }
 
     private static Map<String, Object> settings(String group) {
@@ -412,7 +413,7 @@ class ReactiveReactorIT {
 
     /** Brokers confirm a transaction a moment before others can read it. */
     private static List<String> transacted(String topic, int count) {
-        return await().atMost(PATIENCE).until(() -> values(topic), values -> values.size() >= count);
+        return await().atMost(TIMEOUT).until(() -> values(topic), values -> values.size() >= count);
     }
 
     private static List<String> values(String topic) {
@@ -423,7 +424,7 @@ class ReactiveReactorIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 
     private static Uni<Map<TopicPartition, Long>> committed(String group) {

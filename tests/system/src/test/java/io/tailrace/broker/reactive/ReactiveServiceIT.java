@@ -51,7 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The guarantees that long-running services rely on when they use the reactive client. */
 class ReactiveServiceIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /** Shorter than the delivery timeout, which must not be the reason that a send ends. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @RegisterExtension
     private static final ReactiveFixture fixture = new ReactiveFixture("auto.create.topics.enable", "false");
@@ -73,7 +74,7 @@ class ReactiveServiceIT {
                     .as("%d and %d ms", withOne, withTwo)
                     .isLessThan(5);
         });
-        second.close().await().atMost(PATIENCE);
+        second.close().await().atMost(TIMEOUT);
     }
 
     private static long pass(String group, Producer<String, String> producer) {
@@ -89,7 +90,7 @@ class ReactiveServiceIT {
                 .collect()
                 .last()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
     }
 
@@ -102,7 +103,7 @@ class ReactiveServiceIT {
                 .withSubscriber(unbounded());
         AssertSubscriber<Delivery<String, String>> member =
                 consumer(fixture.client()).join("growing", "grows").subscribe().withSubscriber(unbounded());
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             send(fixture.client(), "grows", 1);
             return !reader.getItems().isEmpty() && !member.getItems().isEmpty();
         });
@@ -114,8 +115,8 @@ class ReactiveServiceIT {
         producer(fixture.client())
                 .send(new ProducerRecord<>("grows", 2, "k", "added"))
                 .await()
-                .atMost(PATIENCE);
-        await().atMost(PATIENCE).untilAsserted(() -> {
+                .atMost(TIMEOUT);
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             assertThat(member.getItems()).anyMatch(it -> it.record().partition() == 2);
             assertThat(reader.getItems()).anyMatch(it -> it.partition() == 2);
         });
@@ -131,10 +132,10 @@ class ReactiveServiceIT {
                 .join("hopeful", "there", "not-there")
                 .subscribe()
                 .withSubscriber(unbounded());
-        member.awaitItems(10, PATIENCE);
+        member.awaitItems(10, TIMEOUT);
         fixture.broker().topic("not-there", 1);
         send(fixture.client(), "not-there", 1);
-        member.awaitItems(11, PATIENCE);
+        member.awaitItems(11, TIMEOUT);
         member.cancel();
         TailraceClient hasty = TailraceClient.create(
                 fixture.vertx(),
@@ -144,7 +145,7 @@ class ReactiveServiceIT {
                         .collect()
                         .first()
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .isInstanceOf(UnknownTopicOrPartitionException.class)
                 .hasMessageContaining("never-there");
     }
@@ -156,18 +157,18 @@ class ReactiveServiceIT {
         send(fixture.client(), "moves", batch);
         Map<String, Integer> done = new ConcurrentHashMap<>();
         var first = work(done);
-        await().atMost(PATIENCE).until(() -> done.size() > 100);
+        await().atMost(TIMEOUT).until(() -> done.size() > 100);
         var second = work(done);
         // The first member has a backlog until the second has records, however long the rebalance takes.
         AtomicInteger sent = new AtomicInteger(batch);
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             if (sent.get() - done.size() < batch) {
                 send(fixture.client(), "moves", batch);
                 sent.addAndGet(batch);
             }
             return !second.getItems().isEmpty();
         });
-        await().atMost(PATIENCE).until(() -> done.size() == sent.get());
+        await().atMost(TIMEOUT).until(() -> done.size() == sent.get());
         first.cancel();
         second.cancel();
         assertThat(done.values()).allMatch(times -> times == 1);
@@ -197,12 +198,12 @@ class ReactiveServiceIT {
         send(fixture.client(), "late", 2);
         AssertSubscriber<Delivery<String, String>> member =
                 consumer(fixture.client()).join("late", "late").subscribe().withSubscriber(unbounded());
-        member.awaitItems(2, PATIENCE);
+        member.awaitItems(2, TIMEOUT);
         assertThat(member.getItems().get(0).tryAcknowledge()).isTrue();
         member.cancel();
-        await().atMost(PATIENCE).until(() -> !member.getItems().get(1).tryAcknowledge());
-        member.getItems().get(0).commit().await().atMost(PATIENCE);
-        assertThatThrownBy(() -> member.getItems().get(1).commit().await().atMost(PATIENCE))
+        await().atMost(TIMEOUT).until(() -> !member.getItems().get(1).tryAcknowledge());
+        member.getItems().get(0).commit().await().atMost(TIMEOUT);
+        assertThatThrownBy(() -> member.getItems().get(1).commit().await().atMost(TIMEOUT))
                 .isInstanceOf(CommitFailedException.class);
         List<Delivery<String, String>> again = consumer(fixture.client())
                 .join("late", "late")
@@ -211,7 +212,7 @@ class ReactiveServiceIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(again.get(0).record().offset()).isEqualTo(1);
     }
 
@@ -227,7 +228,7 @@ class ReactiveServiceIT {
                         .range(0, 30)
                         .map(i -> new ProducerRecord<String, String>("full", "x".repeat(30_000)))))
                 .toList();
-        assertThat(Uni.join().all(sent).andFailFast().await().atMost(PATIENCE)).containsOnly(30L);
+        assertThat(Uni.join().all(sent).andFailFast().await().atMost(TIMEOUT)).containsOnly(30L);
     }
 
     @Test
@@ -239,11 +240,11 @@ class ReactiveServiceIT {
                 .mapToObj(i ->
                         producer.send(new ProducerRecord<>("closing", "" + i)).subscribeAsCompletionStage())
                 .toList();
-        own.close().await().atMost(PATIENCE);
-        await().atMost(PATIENCE).until(() -> sent.stream().allMatch(CompletableFuture::isDone));
+        own.close().await().atMost(TIMEOUT);
+        await().atMost(TIMEOUT).until(() -> sent.stream().allMatch(CompletableFuture::isDone));
         assertThatThrownBy(() -> producer.send(new ProducerRecord<>("closing", "late"))
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .isInstanceOf(IllegalStateException.class);
     }
 
@@ -254,9 +255,9 @@ class ReactiveServiceIT {
         TailraceClient own = newClient();
         AssertSubscriber<Delivery<String, String>> member =
                 consumer(own).join("left", "left").subscribe().withSubscriber(unbounded());
-        member.awaitItems(1, PATIENCE);
-        own.close().await().atMost(PATIENCE);
-        member.awaitFailure(PATIENCE).assertFailedWith(IllegalStateException.class, "closed");
+        member.awaitItems(1, TIMEOUT);
+        own.close().await().atMost(TIMEOUT);
+        member.awaitFailure(TIMEOUT).assertFailedWith(IllegalStateException.class, "closed");
         try (Admin admin = fixture.broker().admin()) {
             assertThat(admin.describeConsumerGroups(List.of("left"))
                             .describedGroups()
@@ -292,9 +293,9 @@ class ReactiveServiceIT {
                     .subscribe()
                     .withSubscriber(unbounded());
             int enough = run < 2 ? 200 : count - billed.get();
-            await().atMost(PATIENCE).until(() -> mine.get() >= enough);
-            own.close(Duration.ofSeconds(30)).await().atMost(PATIENCE);
-            stream.awaitCompletion(PATIENCE);
+            await().atMost(TIMEOUT).until(() -> mine.get() >= enough);
+            own.close(Duration.ofSeconds(30)).await().atMost(TIMEOUT);
+            stream.awaitCompletion(TIMEOUT);
             billed.addAndGet(mine.get());
         }
         List<String> bills = consumer(fixture.client())
@@ -303,7 +304,7 @@ class ReactiveServiceIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(bills).hasSize(count).doesNotHaveDuplicates();
     }
 
@@ -338,8 +339,8 @@ class ReactiveServiceIT {
             assertThat(List.of(member, earlyMember)).allSatisfy(stream -> assertThat(stream.getItems())
                     .anyMatch(it -> it.record().offset() == offset));
         });
-        early.close().await().atMost(PATIENCE);
-        own.close().await().atMost(PATIENCE);
+        early.close().await().atMost(TIMEOUT);
+        own.close().await().atMost(TIMEOUT);
         away.close();
     }
 
@@ -380,7 +381,7 @@ class ReactiveServiceIT {
                         .read("rows-dead", Start.earliest())
                         .toUni()
                         .await()
-                        .atMost(PATIENCE)
+                        .atMost(TIMEOUT)
                         .value())
                 .isEqualTo("249");
         assertThat(inserted)
@@ -415,12 +416,12 @@ class ReactiveServiceIT {
                         .subscribe()
                         .withSubscriber(work);
             });
-            reader.awaitItems(1, PATIENCE);
-            member.awaitItems(1, PATIENCE);
+            reader.awaitItems(1, TIMEOUT);
+            member.awaitItems(1, TIMEOUT);
             BrokerFixture.await(own.close());
-            reader.awaitCompletion(PATIENCE);
-            member.awaitCompletion(PATIENCE);
-            work.awaitItem(PATIENCE);
+            reader.awaitCompletion(TIMEOUT);
+            member.awaitCompletion(TIMEOUT);
+            work.awaitItem(TIMEOUT);
         }
     }
 
@@ -431,14 +432,14 @@ class ReactiveServiceIT {
         producer(fixture.client())
                 .send(new ProducerRecord<>("mixed", "four"))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         Consumer<String, Integer> numbers =
                 fixture.client().consumer(new StringDeserializer(), new IntegerDeserializer());
         assertThatThrownBy(() -> numbers.readToEnd("mixed", Start.earliest())
                         .collect()
                         .last()
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .isInstanceOf(RecordDeserializationException.class)
                 .hasMessageContaining("value at offset 0 of mixed-0");
         List<Long> skipped = new CopyOnWriteArrayList<>();
@@ -450,7 +451,7 @@ class ReactiveServiceIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(skipped).containsExactly(0L);
         assertThat(read.get(0).record().offset()).isEqualTo(1);
     }
@@ -471,7 +472,7 @@ class ReactiveServiceIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(read).extracting(it -> it.record().offset()).containsExactly(0L, 1L, 2L);
     }
 
@@ -489,22 +490,22 @@ class ReactiveServiceIT {
         });
         Thread waiting = Thread.ofVirtual().start(() -> slow.send(new ProducerRecord<>("schemas", "slow"))
                 .await()
-                .atMost(PATIENCE));
+                .atMost(TIMEOUT));
         send(fixture.client(), "schemas", 10);
         answer.countDown();
-        assertThat(waiting.join(PATIENCE)).isTrue();
+        assertThat(waiting.join(TIMEOUT)).isTrue();
     }
 
     /** Returns the record's offset. A send with a short timeout may fail on a slow machine, and be stored nevertheless. */
     private static long sendUntilAcknowledged(TailraceClient with, String topic) {
         Uni<RecordMetadata> send = producer(with).send(new ProducerRecord<>(topic, "k", "v"));
-        return send.onFailure().retry().indefinitely().await().atMost(PATIENCE).offset();
+        return send.onFailure().retry().indefinitely().await().atMost(TIMEOUT).offset();
     }
 
     private static void send(TailraceClient with, String topic, int count) {
         Multi<ProducerRecord<String, String>> records =
                 Multi.createFrom().range(0, count).map(i -> new ProducerRecord<>(topic, "k" + i, "" + i));
-        assertThat(producer(with).sendAll(records).await().atMost(PATIENCE)).isEqualTo(count);
+        assertThat(producer(with).sendAll(records).await().atMost(TIMEOUT)).isEqualTo(count);
     }
 
     private static <T> AssertSubscriber<T> unbounded() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.reactive;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,7 +14,6 @@ import io.tailrace.client.SharedRecord;
 import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The reactive client as a member of share groups. Locks last an hour, so no record is delivered again because of a timeout. */
 class ReactiveSharesIT {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
     static Path dir;
@@ -48,7 +46,7 @@ class ReactiveSharesIT {
 
     @AfterAll
     static void stop() {
-        client.close().await().atMost(PATIENCE);
+        client.close().await().atMost(TIMEOUT);
         BrokerFixture.await(vertx.close());
         node.close();
     }
@@ -75,12 +73,12 @@ class ReactiveSharesIT {
         var members = List.of(work(done, 0), work(done, 1));
         AtomicInteger written = new AtomicInteger();
         // The first member may get all records, so more are written until both have had some.
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             int from = written.getAndAdd(100);
             clients.produce("r-work", from, from + 100);
             return done.values().containsAll(List.of(0, 1));
         });
-        await().atMost(PATIENCE).until(() -> done.size() == written.get());
+        await().until(() -> done.size() == written.get());
         members.forEach(AssertSubscriber::cancel);
     }
 
@@ -100,12 +98,12 @@ class ReactiveSharesIT {
     @Test
     void eachRecordIsAnsweredByItself() throws Exception {
         prepare("r-judges", "r-cases", 4);
-        var judge = take("r-judges", "r-cases", 4).awaitItems(4, PATIENCE);
+        var judge = take("r-judges", "r-cases", 4).awaitItems(4, TIMEOUT);
         List<SharedRecord<String, String>> cases = judge.getItems();
-        cases.get(0).accept().await().atMost(PATIENCE);
-        cases.get(1).renew().await().atMost(PATIENCE);
-        cases.get(1).reject().await().atMost(PATIENCE);
-        cases.get(2).release().await().atMost(PATIENCE);
+        cases.get(0).accept().await().atMost(TIMEOUT);
+        cases.get(1).renew().await().atMost(TIMEOUT);
+        cases.get(1).reject().await().atMost(TIMEOUT);
+        cases.get(2).release().await().atMost(TIMEOUT);
         assertThat(cases.get(0)
                         .reject()
                         .onItem()
@@ -113,17 +111,17 @@ class ReactiveSharesIT {
                         .onFailure()
                         .recoverWithItem(it -> it)
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .isInstanceOf(InvalidRecordStateException.class);
         judge.request(1);
         SharedRecord<String, String> again =
-                judge.awaitItems(5, PATIENCE).getItems().get(4);
+                judge.awaitItems(5, TIMEOUT).getItems().get(4);
         assertThat(again.record().value()).isEqualTo("v2");
         assertThat(again.deliveries()).isEqualTo(2);
         // The last one has no answer: with the stream it goes to another member at once.
-        again.accept().await().atMost(PATIENCE);
+        again.accept().await().atMost(TIMEOUT);
         judge.cancel();
-        var heir = take("r-judges", "r-cases", 1).awaitItems(1, PATIENCE);
+        var heir = take("r-judges", "r-cases", 1).awaitItems(1, TIMEOUT);
         assertThat(heir.getItems().get(0).record().value()).isEqualTo("v3");
         heir.cancel();
     }
@@ -132,7 +130,7 @@ class ReactiveSharesIT {
     void nothingIsLockedWithoutDemand() throws Exception {
         prepare("r-idlers", "r-idle", 3);
         var idler = take("r-idlers", "r-idle", 0);
-        var busy = take("r-idlers", "r-idle", 3).awaitItems(3, PATIENCE);
+        var busy = take("r-idlers", "r-idle", 3).awaitItems(3, TIMEOUT);
         assertThat(idler.getItems()).isEmpty();
         idler.cancel();
         busy.cancel();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.reactive;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,7 +34,6 @@ import io.vertx.core.spi.tracing.SpanKind;
 import io.vertx.core.spi.tracing.TagExtractor;
 import io.vertx.core.spi.tracing.VertxTracer;
 import io.vertx.core.tracing.TracingPolicy;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +57,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The integrations around the reactive client: metrics, traces, probes, and frameworks with words of their own. */
 class ReactiveSurroundingsIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final ContextLocal<String> SPAN = ContextLocal.registerLocal(String.class);
     private static final Queue<String> measured = new ConcurrentLinkedQueue<>();
     private static final List<String> spans = new CopyOnWriteArrayList<>();
@@ -79,7 +78,7 @@ class ReactiveSurroundingsIT {
                         .toList())
                 .andFailFast()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 
     @Test
@@ -102,7 +101,7 @@ class ReactiveSurroundingsIT {
                 .run()
                 .subscribe()
                 .with(ended -> {});
-        await().atMost(PATIENCE).until(() -> spans.contains("end of process traced"));
+        await().until(() -> spans.contains("end of process traced"));
         work.cancel();
         assertThat(spans).containsSubsequence("send traced", "process traced after send traced");
         assertThat(spans).containsSubsequence("work process traced", "end of process traced");
@@ -117,9 +116,9 @@ class ReactiveSurroundingsIT {
                 .join("patients", "healthy")
                 .subscribe()
                 .withSubscriber(AssertSubscriber.create(5));
-        member.awaitItems(5, PATIENCE);
+        member.awaitItems(5, TIMEOUT);
         member.getItems().subList(0, 3).forEach(Delivery::acknowledge);
-        await().atMost(PATIENCE).until(() -> !health().oldestOpen().isZero());
+        await().until(() -> !health().oldestOpen().isZero());
         ClientHealth health = health();
         assertThat(health.isReachable()).isTrue();
         assertThat(health.reading()).singleElement().satisfies(reading -> {
@@ -129,8 +128,7 @@ class ReactiveSurroundingsIT {
         });
         SimpleMeterRegistry meters = new SimpleMeterRegistry();
         new ClientMeters(fixture.client()).bindTo(meters);
-        await().atMost(PATIENCE)
-                .until(() -> meters.find("tailrace.client.oldest.open").gauge() != null);
+        await().until(() -> meters.find("tailrace.client.oldest.open").gauge() != null);
         assertThat(meters.get("tailrace.client.oldest.open").gauge().value()).isPositive();
         assertThat(meters.get("tailrace.client.lag")
                         .tags("group", "patients", "topic", "healthy", "partition", "0")
@@ -141,16 +139,16 @@ class ReactiveSurroundingsIT {
     }
 
     private static ClientHealth health() {
-        return fixture.client().health().await().atMost(PATIENCE);
+        return fixture.client().health().await().atMost(TIMEOUT);
     }
 
     @Test
     void healthSaysWhyNoBrokerAnswers() {
         TailraceClient lost = TailraceClient.create(fixture.vertx(), ClientOptions.of("localhost:1"));
-        ClientHealth health = lost.health().await().atMost(PATIENCE);
+        ClientHealth health = lost.health().await().atMost(TIMEOUT);
         assertThat(health.isReachable()).isFalse();
         assertThat(health.trouble().orElseThrow()).contains("localhost");
-        lost.close().await().atMost(PATIENCE);
+        lost.close().await().atMost(TIMEOUT);
     }
 
     @Test
@@ -195,7 +193,7 @@ class ReactiveSurroundingsIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(keys).containsExactly("null", "k", "last");
         connector.close();
 
@@ -204,7 +202,7 @@ class ReactiveSurroundingsIT {
                 .read("refused", Start.earliest())
                 .toUni()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(letter.value()).isEqualTo("bad");
         assertThat(letter.headers().lastHeader("dead-letter-reason").value())
                 .isEqualTo("no such order".getBytes(UTF_8));
@@ -227,7 +225,7 @@ class ReactiveSurroundingsIT {
                         .items("four", "four bytes are no long", "12345678")
                         .map(value -> new ProducerRecord<>("copied", value)))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         TailraceConnector connector = new TailraceConnector(fixture.vertx());
         List<Boolean> areRead = Multi.createFrom()
                 .publisher(receiving(
@@ -248,7 +246,7 @@ class ReactiveSurroundingsIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThat(areRead).containsExactly(false, false, true);
         connector.close();
     }
@@ -276,7 +274,7 @@ class ReactiveSurroundingsIT {
     }
 
     private static Map<TopicPartition, Long> committed(String group) {
-        return fixture.client().admin().committed(group).await().atMost(PATIENCE);
+        return fixture.client().admin().committed(group).await().atMost(TIMEOUT);
     }
 
     private static final class Meters implements VertxMetrics {

@@ -41,7 +41,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Sends and acknowledgements of the reactive client in transactions. */
 class ReactiveTransactionsIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /** No longer than the transaction timeout, which must not be the reason that a transaction ends. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @RegisterExtension
     private static final ReactiveFixture fixture = new ReactiveFixture();
@@ -59,9 +60,9 @@ class ReactiveTransactionsIT {
                 }
             }));
             if (isGood) {
-                done.await().atMost(PATIENCE);
+                done.await().atMost(TIMEOUT);
             } else {
-                assertThatThrownBy(() -> done.await().atMost(PATIENCE)).isInstanceOf(ArithmeticException.class);
+                assertThatThrownBy(() -> done.await().atMost(TIMEOUT)).isInstanceOf(ArithmeticException.class);
             }
         }
         assertHas(topic, 30);
@@ -78,9 +79,9 @@ class ReactiveTransactionsIT {
                                 .nothing()))
                 .subscribe()
                 .with(never -> {});
-        await().atMost(PATIENCE).until(() -> sent.get() == 1);
+        await().atMost(TIMEOUT).until(() -> sent.get() == 1);
         cancelled.cancel();
-        producer.inTransaction(tx -> send(tx, topic, 2)).await().atMost(PATIENCE);
+        producer.inTransaction(tx -> send(tx, topic, 2)).await().atMost(TIMEOUT);
         assertHas(topic, 2);
     }
 
@@ -92,7 +93,7 @@ class ReactiveTransactionsIT {
         assertThatThrownBy(() -> producer.inTransaction(tx -> send(tx, topic, 1)
                                 .chain(never -> Uni.createFrom().nothing()))
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .isInstanceOf(TimeoutException.class)
                 .hasMessageContaining("took more than 2000 ms");
         producer.inTransaction(tx -> send(tx, topic, 2))
@@ -100,7 +101,7 @@ class ReactiveTransactionsIT {
                 .retry()
                 .indefinitely()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertHas(topic, 2);
     }
 
@@ -114,9 +115,9 @@ class ReactiveTransactionsIT {
                             return Uni.createFrom().failure(new ArithmeticException("no"));
                         })
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .isInstanceOf(ArithmeticException.class);
-        producer.inTransaction(tx -> send(tx, topic, 2)).await().atMost(PATIENCE);
+        producer.inTransaction(tx -> send(tx, topic, 2)).await().atMost(TIMEOUT);
         assertHas(topic, 2);
     }
 
@@ -125,14 +126,14 @@ class ReactiveTransactionsIT {
         String topic = name("thrown");
         fixture.broker().topic(topic, 1);
         Producer<String, String> producer = producer();
-        producer.inTransaction(tx -> send(tx, topic, 10)).await().atMost(PATIENCE);
+        producer.inTransaction(tx -> send(tx, topic, 10)).await().atMost(TIMEOUT);
         assertThatThrownBy(() -> producer.<Void>inTransaction(tx -> {
                             throw new ArithmeticException("at once");
                         })
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .isInstanceOf(ArithmeticException.class);
-        producer.inTransaction(tx -> send(tx, topic, 10)).await().atMost(PATIENCE);
+        producer.inTransaction(tx -> send(tx, topic, 10)).await().atMost(TIMEOUT);
         assertHas(topic, 20);
     }
 
@@ -146,7 +147,7 @@ class ReactiveTransactionsIT {
                                         .onFailure()
                                         .recoverWithNull()))
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .hasMessageContaining("not 7");
         assertThat(values(topic)).isEmpty();
     }
@@ -157,15 +158,15 @@ class ReactiveTransactionsIT {
         fixture.broker().topic(topic, 1);
         Producer<String, String> first = producer().withTransactions(name("one"), Duration.ofSeconds(10));
         Producer<String, String> second = producer().withTransactions(name("one"), Duration.ofSeconds(10));
-        first.inTransaction(tx -> send(tx, topic, 1)).await().atMost(PATIENCE);
-        second.inTransaction(tx -> send(tx, topic, 1)).await().atMost(PATIENCE);
+        first.inTransaction(tx -> send(tx, topic, 1)).await().atMost(TIMEOUT);
+        second.inTransaction(tx -> send(tx, topic, 1)).await().atMost(TIMEOUT);
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> first.inTransaction(tx -> send(tx, topic, 1))
                             .await()
-                            .atMost(PATIENCE))
+                            .atMost(TIMEOUT))
                     .isInstanceOf(ProducerFencedException.class);
         }
-        second.inTransaction(tx -> send(tx, topic, 1)).await().atMost(PATIENCE);
+        second.inTransaction(tx -> send(tx, topic, 1)).await().atMost(TIMEOUT);
         assertHas(topic, 3);
     }
 
@@ -175,7 +176,7 @@ class ReactiveTransactionsIT {
         String out = name("out");
         fixture.broker().topic(in, 2);
         fixture.broker().topic(out, 1);
-        producer().inTransaction(tx -> send(tx, in, 1_000)).await().atMost(PATIENCE);
+        producer().inTransaction(tx -> send(tx, in, 1_000)).await().atMost(TIMEOUT);
         AtomicInteger begun = new AtomicInteger();
         var processing = fixture.client()
                 .consumer(new StringDeserializer(), new StringDeserializer())
@@ -197,8 +198,8 @@ class ReactiveTransactionsIT {
                 .join(name("group"), in)
                 .subscribe()
                 .withSubscriber(AssertSubscriber.create(Long.MAX_VALUE));
-        producer().send(new ProducerRecord<>(in, "after")).await().atMost(PATIENCE);
-        next.awaitItems(1, PATIENCE);
+        producer().send(new ProducerRecord<>(in, "after")).await().atMost(TIMEOUT);
+        next.awaitItems(1, TIMEOUT);
         assertThat(next.getItems().get(0).record().value()).isEqualTo("after");
         next.cancel();
     }
@@ -211,7 +212,7 @@ class ReactiveTransactionsIT {
             producer()
                     .send(new ProducerRecord<>(in, partition, "k", "" + partition))
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
         }
         Queue<String> read = new ConcurrentLinkedQueue<>();
         try (KafkaProducer<String, String> other = withOffset(in)) {
@@ -220,9 +221,9 @@ class ReactiveTransactionsIT {
                     .join(in, in)
                     .subscribe()
                     .with(delivery -> read.add(delivery.record().value()));
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(read).containsExactly("1"));
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(read).containsExactly("1"));
             other.abortTransaction();
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(read).containsExactly("1", "0"));
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(read).containsExactly("1", "0"));
             reading.cancel();
         }
     }
@@ -232,7 +233,7 @@ class ReactiveTransactionsIT {
     void aNewProducerEndsTheTransactionThatHoldsItsOffsets() {
         String in = name("left-open");
         fixture.broker().topic(in, 1);
-        producer().inTransaction(tx -> send(tx, in, 2)).await().atMost(PATIENCE);
+        producer().inTransaction(tx -> send(tx, in, 2)).await().atMost(TIMEOUT);
         KafkaProducer<String, String> killed = withOffset(in);
         try {
             Queue<String> done = new ConcurrentLinkedQueue<>();
@@ -244,7 +245,7 @@ class ReactiveTransactionsIT {
                             (order, tx) -> Uni.createFrom().item(done.add(order.value())))
                     .subscribe()
                     .withSubscriber(UniAssertSubscriber.create());
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(done).containsExactly("0", "1"));
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(done).containsExactly("0", "1"));
             processing.cancel();
         } finally {
             killed.close(Duration.ZERO);
@@ -255,7 +256,7 @@ class ReactiveTransactionsIT {
     void workThatFailsEndsTheProcessingAndItsRecordsComeAgain() {
         String in = name("fails");
         fixture.broker().topic(in, 1);
-        producer().inTransaction(tx -> send(tx, in, 5)).await().atMost(PATIENCE);
+        producer().inTransaction(tx -> send(tx, in, 5)).await().atMost(TIMEOUT);
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> fixture.client()
                             .consumer(new StringDeserializer(), new StringDeserializer())
@@ -263,7 +264,7 @@ class ReactiveTransactionsIT {
                                     Membership.of(name("fails"), in), producer(), (order, tx) -> Uni.createFrom()
                                             .failure(new ArithmeticException("at " + order.value())))
                             .await()
-                            .atMost(PATIENCE))
+                            .atMost(TIMEOUT))
                     .isInstanceOf(ArithmeticException.class)
                     .hasMessage("at 0");
         }
@@ -275,7 +276,7 @@ class ReactiveTransactionsIT {
         String out = name("backlog-done");
         fixture.broker().topic(in, 1);
         fixture.broker().topic(out, 1);
-        producer().inTransaction(tx -> send(tx, in, 1_000)).await().atMost(PATIENCE);
+        producer().inTransaction(tx -> send(tx, in, 1_000)).await().atMost(TIMEOUT);
         var processing = fixture.client()
                 .consumer(new StringDeserializer(), new StringDeserializer())
                 .processInTransactions(
@@ -300,7 +301,7 @@ class ReactiveTransactionsIT {
         producer()
                 .sendAll(Multi.createFrom().range(0, 1_000).map(i -> new ProducerRecord<>(in, "k" + i % 20, "" + i)))
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         Random random = new Random(7);
         AtomicInteger attempts = new AtomicInteger();
         var processing = fixture.client()
@@ -343,7 +344,7 @@ class ReactiveTransactionsIT {
     void aRecordThatIsNoLongerThisMembersCannotBeAcknowledgedInATransaction() {
         String in = name("gone");
         fixture.broker().topic(in, 1);
-        producer().send(new ProducerRecord<>(in, "x")).await().atMost(PATIENCE);
+        producer().send(new ProducerRecord<>(in, "x")).await().atMost(TIMEOUT);
         Delivery<String, String> order = fixture.client()
                 .consumer(new StringDeserializer(), new StringDeserializer())
                 .join(name("gone"), in)
@@ -351,11 +352,11 @@ class ReactiveTransactionsIT {
                 .first(1)
                 .toUni()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         assertThatThrownBy(() -> producer()
                         .inTransaction(tx -> send(tx, in, 1).invoke(() -> tx.acknowledge(order)))
                         .await()
-                        .atMost(PATIENCE))
+                        .atMost(TIMEOUT))
                 .isInstanceOf(CommitFailedException.class);
         assertHas(in, 1);
     }
@@ -395,7 +396,7 @@ class ReactiveTransactionsIT {
 
     /** Brokers confirm a transaction a moment before others can read it. */
     private static void assertHas(String topic, int count) {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(values(topic)).hasSize(count));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(values(topic)).hasSize(count));
     }
 
     private static List<String> values(String topic) {
@@ -409,7 +410,7 @@ class ReactiveTransactionsIT {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
     }
 
     private static Producer<String, String> producer() {

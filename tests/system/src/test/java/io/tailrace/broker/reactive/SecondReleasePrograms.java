@@ -29,7 +29,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 /** Programs as users of the second release (c08c7d64) wrote them. They stay as they are: that they compile is half of the test. */
 final class SecondReleasePrograms {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final TailraceClient client;
 
@@ -43,13 +43,13 @@ final class SecondReleasePrograms {
         client.admin()
                 .createTopic(topic, 2, 1, Map.of("retention.ms", "3600000"))
                 .await()
-                .atMost(PATIENCE);
-        client.admin().createTopic(topic + "-dead", 1).await().atMost(PATIENCE);
+                .atMost(TIMEOUT);
+        client.admin().createTopic(topic + "-dead", 1).await().atMost(TIMEOUT);
         Producer<String, JsonObject> orders = client.producer(strings(), json(JsonObject.class));
         for (String item : List.of("pen", "bad", "ink")) {
             orders.send(new ProducerRecord<>(topic, item, new JsonObject().put("item", item)))
                     .await()
-                    .atMost(PATIENCE);
+                    .atMost(TIMEOUT);
         }
         Queue<String> handled = new ConcurrentLinkedQueue<>();
         client.consumer(strings(), json(JsonObject.class))
@@ -71,7 +71,7 @@ final class SecondReleasePrograms {
                         topic + "-dead", Start.ago(Duration.ofHours(1)), new Steering())
                 .toUni()
                 .await()
-                .atMost(PATIENCE);
+                .atMost(TIMEOUT);
         while (handled.size() < 2) {
             Thread.onSpinWait();
         }
@@ -81,7 +81,7 @@ final class SecondReleasePrograms {
 
     /** Copies a topic exactly once, and looks at health and settings. Returns the copied values. */
     Set<String> transact(String from, String to) {
-        client.admin().createTopic(to, 1).await().atMost(PATIENCE);
+        client.admin().createTopic(to, 1).await().atMost(TIMEOUT);
         Producer<String, String> producer =
                 client.producer(strings(), strings()).withTransactions("copier-" + from, Duration.ofSeconds(30));
         Consumer<String, String> consumer = client.consumer(strings(), strings());
@@ -98,13 +98,13 @@ final class SecondReleasePrograms {
                 .collect()
                 .asList()
                 .await()
-                .atMost(PATIENCE));
+                .atMost(TIMEOUT));
         client.admin()
                 .changeTopicSettings(to, Map.of("retention.ms", Optional.of("60000")))
                 .await()
-                .atMost(PATIENCE);
-        boolean healthy = client.health().await().atMost(PATIENCE).isReachable();
-        client.close(Duration.ofSeconds(10)).await().atMost(PATIENCE);
+                .atMost(TIMEOUT);
+        boolean healthy = client.health().await().atMost(TIMEOUT).isReachable();
+        client.close(Duration.ofSeconds(10)).await().atMost(TIMEOUT);
         return healthy ? copied : Set.of();
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.records;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.until;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,7 +44,6 @@ class CompactionIT {
 
     private static final int KEYS = 40;
     private static final int RECORDS = 4_000;
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(120);
     private static final String[] EAGER = {"log.cleaner.backoff.ms", "50", "http.port", "0"};
     private static final Map<String, String> COMPACTED = Map.of(
             "cleanup.policy", "compact",
@@ -245,7 +245,7 @@ class CompactionIT {
         try (Admin admin = admin(address)) {
             admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(settings)))
                     .all()
-                    .get(PATIENCE_NS, TimeUnit.NANOSECONDS);
+                    .get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
@@ -253,8 +253,8 @@ class CompactionIT {
 
     /** Waits as long as the rest of the test for a node that has just been launched. */
     private static Admin admin(String address) {
-        int patienceMs = (int) TimeUnit.NANOSECONDS.toMillis(PATIENCE_NS);
-        return Admin.create(Map.of("bootstrap.servers", address, "default.api.timeout.ms", patienceMs));
+        int timeoutMs = (int) TIMEOUT.toMillis();
+        return Admin.create(Map.of("bootstrap.servers", address, "default.api.timeout.ms", timeoutMs));
     }
 
     private static void set(String address, String topic, String key, String value) {
@@ -263,7 +263,7 @@ class CompactionIT {
         try (Admin admin = admin(address)) {
             admin.incrementalAlterConfigs(Map.of(resource, List.of(change)))
                     .all()
-                    .get(PATIENCE_NS, TimeUnit.NANOSECONDS);
+                    .get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (Exception e) {
             throw new AssertionError(e);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.records;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,8 +29,6 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  * acknowledged ones are in the log, and no producer needs a restart.
  */
 public final class TroubledTopics implements AutoCloseable {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
 
     /** So many more records show that a producer goes on. */
     private static final int SOME = 10;
@@ -85,7 +84,7 @@ public final class TroubledTopics implements AutoCloseable {
         madeAt.keySet().forEach(topic -> more.put(topic, NewPartitions.increaseTo(3)));
         admin.createPartitions(more).all().get(60, TimeUnit.SECONDS);
         for (Writer writer : writers) {
-            await().alias(writer.topic()).atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> assertThat(
+            await().alias(writer.topic()).atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> assertThat(
                             ends(writer.topic(), 3))
                     .hasSize(3)
                     .doesNotContain(0L));
@@ -96,7 +95,7 @@ public final class TroubledTopics implements AutoCloseable {
     public void awaitProgress(int partitions) {
         for (Writer writer : writers) {
             long[] before = {-1};
-            await().alias(writer.topic()).atMost(PATIENCE).ignoreExceptions().until(() -> {
+            await().alias(writer.topic()).atMost(TIMEOUT).ignoreExceptions().until(() -> {
                 long now = ends(writer.topic(), partitions).stream()
                         .mapToLong(it -> it)
                         .sum();

@@ -4,6 +4,7 @@ package io.tailrace.broker.registry;
 import static io.tailrace.client.RecordFormat.strings;
 import static io.tailrace.schemas.SchemaType.AVRO;
 import static io.tailrace.schemas.SchemaType.PROTOBUF;
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -58,7 +59,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The reactive registry client against a node that requires a login, and against servers that fail. */
 class SchemaClientIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String INT_SCHEMA = "{\"schema\":\"\\\"int\\\"\"}";
 
     @TempDir
@@ -96,11 +96,11 @@ class SchemaClientIT {
 
     private static SchemaRegistryClient registry(String urls) {
         return SchemaRegistryClient.create(
-                vertx, RegistryOptions.of(urls).withLogin("ada", "secret").withTimeout(PATIENCE));
+                vertx, RegistryOptions.of(urls).withLogin("ada", "secret").withTimeout(TIMEOUT));
     }
 
     private static <T> T await(Uni<T> result) {
-        return result.await().atMost(PATIENCE);
+        return result.await().atMost(TIMEOUT);
     }
 
     private static String server(Handler<HttpServerRequest> handler) {
@@ -239,8 +239,8 @@ class SchemaClientIT {
                     return Future.succeededFuture();
                 })
                 .await();
-        respond.get(PATIENCE.toSeconds(), TimeUnit.SECONDS).run();
-        assertThat(isOwnContext).succeedsWithin(PATIENCE).isEqualTo(true);
+        respond.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).run();
+        assertThat(isOwnContext).succeedsWithin(TIMEOUT).isEqualTo(true);
         assertThat(await(registry.schema(1)).schema().text()).isEqualTo("\"int\"");
         assertThat(tokens).containsExactly("Bearer t0", "Bearer t1");
     }

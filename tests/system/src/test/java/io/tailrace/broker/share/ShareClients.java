@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.share;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -34,8 +35,6 @@ public record ShareClients(BrokerFixture node) {
         return BrokerFixture.startToRestart(dir, all.toArray(String[]::new));
     }
 
-    private static final long PATIENCE_S = 60;
-
     /** In a group that begins with the first record, and in which none comes again because the machine is busy. */
     KafkaShareConsumer<String, String> join(String group, String topic, String... settings) throws Exception {
         configure(group, "share.auto.offset.reset", "earliest");
@@ -58,7 +57,7 @@ public record ShareClients(BrokerFixture node) {
                             new ConfigResource(ConfigResource.Type.GROUP, group),
                             List.of(new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET))))
                     .all()
-                    .get(PATIENCE_S, TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
     }
 
@@ -71,7 +70,7 @@ public record ShareClients(BrokerFixture node) {
     }
 
     static List<ConsumerRecord<String, String>> poll(KafkaShareConsumer<String, String> consumer) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         List<ConsumerRecord<String, String>> records = new ArrayList<>();
         while (records.isEmpty()) {
             assertThat(System.nanoTime()).as("no records came").isLessThan(deadline);

@@ -27,7 +27,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 /** Share consumers that accept all that they get from a topic of one partition, and record it in a history. */
 public final class ShareFleet implements AutoCloseable {
 
-    private static final long PATIENCE_S = 180;
+    private static final long TIMEOUT_S = 180;
 
     private final String bootstrap;
     private final String group;
@@ -54,7 +54,7 @@ public final class ShareFleet implements AutoCloseable {
                             new ConfigResource(ConfigResource.Type.GROUP, group),
                             List.of(new AlterConfigOp(earliest, AlterConfigOp.OpType.SET))))
                     .all()
-                    .get(PATIENCE_S, TimeUnit.SECONDS);
+                    .get(TIMEOUT_S, TimeUnit.SECONDS);
         }
         for (int i = 0; i < count; i++) {
             Member member = new Member(members.size());
@@ -68,7 +68,7 @@ public final class ShareFleet implements AutoCloseable {
     }
 
     public void untilRead(int count) {
-        await().atMost(Duration.ofSeconds(PATIENCE_S)).until(() -> history.readCount() >= count);
+        await().atMost(Duration.ofSeconds(TIMEOUT_S)).until(() -> history.readCount() >= count);
     }
 
     /** Call this when all records have been read. */
@@ -125,7 +125,7 @@ public final class ShareFleet implements AutoCloseable {
     public void close() {
         stopped = true;
         producer.close();
-        await().atMost(Duration.ofSeconds(PATIENCE_S))
+        await().atMost(Duration.ofSeconds(TIMEOUT_S))
                 .until(() -> members.stream().noneMatch(Thread::isAlive));
     }
 }

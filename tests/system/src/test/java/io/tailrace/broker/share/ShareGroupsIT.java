@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.share;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -43,8 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 class ShareGroupsIT {
 
-    private static final long PATIENCE_S = 60;
-
     /** Consumers take no more than they can poll, though the batches of the log have more. */
     private static final String[] ONE_BY_ONE = {"share.acquire.mode", "record_limit", "max.poll.records", "100"};
 
@@ -75,7 +74,7 @@ class ShareGroupsIT {
         try (var first = clients.join("workers", "shared", ONE_BY_ONE);
                 var second = clients.join("workers", "shared", ONE_BY_ONE)) {
             List<KafkaShareConsumer<String, String>> both = List.of(first, second);
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
             for (int turn = 0; read.size() < written || readers.size() < 2; turn++) {
                 assertThat(System.nanoTime())
                         .as("%s records came to members %s", read.size(), readers)
@@ -136,7 +135,7 @@ class ShareGroupsIT {
                         .containsOnly(Optional.of((short) 2))
                         .hasSize(5);
             } finally {
-                holder.destroyForcibly().waitFor(PATIENCE_S, TimeUnit.SECONDS);
+                holder.destroyForcibly().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
         }
     }
@@ -199,7 +198,7 @@ class ShareGroupsIT {
         try (KafkaProducer<String, String> producer = node.textProducer()) {
             for (int partition = 0; partition < 3; partition++) {
                 producer.send(new ProducerRecord<>("silent", partition, "k", "v"))
-                        .get(PATIENCE_S, TimeUnit.SECONDS);
+                        .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
         }
         try (var member = clients.join("listeners", "silent")) {
@@ -212,7 +211,7 @@ class ShareGroupsIT {
         try (Admin admin = node.admin()) {
             topic = admin.describeTopics(List.of("silent"))
                     .allTopicNames()
-                    .get(PATIENCE_S, TimeUnit.SECONDS)
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .get("silent")
                     .topicId();
         }

@@ -30,7 +30,7 @@ class GroupErrorsIT {
     private static final String RECORD_FROM = System.getProperty("tailrace.record-from", "");
 
     /** Distinguishes a join that waits from a slow response: long where a response is expected, short where none is. */
-    private static final int PATIENCE_MS = 30_000;
+    private static final int TIMEOUT_MS = 30_000;
 
     private static final int SILENCE_MS = 700;
     private static final int RECORDING_MS = 3_000;
@@ -132,10 +132,10 @@ class GroupErrorsIT {
         for (Map.Entry<String, State> state : states().entrySet()) {
             for (Map.Entry<String, Request> request : requests().entrySet()) {
                 String cell = state.getKey() + ", " + request.getKey();
-                int patienceMs = expected.isEmpty()
+                int timeoutMs = expected.isEmpty()
                         ? RECORDING_MS
-                        : "waits".equals(expected.get(cell)) ? SILENCE_MS : PATIENCE_MS;
-                try (GroupWire group = new GroupWire(port, UUID.randomUUID().toString(), patienceMs)) {
+                        : "waits".equals(expected.get(cell)) ? SILENCE_MS : TIMEOUT_MS;
+                try (GroupWire group = new GroupWire(port, UUID.randomUUID().toString(), timeoutMs)) {
                     group.awaitCoordinator();
                     state.getValue().reach(group);
                     lines.add(cell + ": " + request.getValue().send(group));

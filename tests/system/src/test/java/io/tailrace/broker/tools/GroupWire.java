@@ -59,13 +59,13 @@ final class GroupWire implements AutoCloseable {
     private final RawClient client;
     private final RawClient other;
     private final String group;
-    private final int patienceMs;
+    private final int timeoutMs;
     private String memberId = "nobody";
     private int generation = 1;
 
-    /** @param patienceMs how long a join must be unanswered to count as waiting */
-    GroupWire(int port, String group, int patienceMs) throws IOException {
-        this.patienceMs = patienceMs;
+    /** @param timeoutMs how long a join must be unanswered to count as waiting */
+    GroupWire(int port, String group, int timeoutMs) throws IOException {
+        this.timeoutMs = timeoutMs;
         this.client = new RawClient(port);
         this.other = new RawClient(port);
         this.group = group;
@@ -115,7 +115,7 @@ final class GroupWire implements AutoCloseable {
     String join(String id, String type, String protocol) throws IOException {
         int version = id.isEmpty() ? 3 : 9;
         client.send(ApiKeys.JOIN_GROUP, version, 1, joinRequest(id, type, protocol));
-        if (!client.isAnswered(patienceMs)) {
+        if (!client.isAnswered(timeoutMs)) {
             return "waits";
         }
         return Errors.forCode(client.receive(ApiKeys.JOIN_GROUP, version, 1, new JoinGroupResponseData())

@@ -45,7 +45,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("smoke")
 class TransactionsIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /** No longer than the transaction timeout, which must not be the reason that a transaction ends. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     static Path dir;
@@ -203,7 +204,7 @@ class TransactionsIT {
             producer.send(record(partition, "copy"));
             producer.sendOffsetsToTransaction(Map.of(partition, new OffsetAndMetadata(8)), group);
             producer.commitTransaction();
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(offsets(admin, "copiers"))
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(offsets(admin, "copiers"))
                     .containsEntry(partition, new OffsetAndMetadata(8)));
         }
     }
@@ -287,7 +288,7 @@ class TransactionsIT {
                                 new UpdateFeaturesOptions())
                         .all()
                         .get(60, TimeUnit.SECONDS);
-                long deadline = System.nanoTime() + PATIENCE.toNanos();
+                long deadline = System.nanoTime() + TIMEOUT.toNanos();
                 for (boolean raises = level == 0; raises != (level == 2); ) {
                     assertThat(System.nanoTime()).isLessThan(deadline);
                     long before = described(admin, "levels").producerEpoch();

@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 /** A blocking client that sends any bytes, well formed or not, and reads frames. */
 public final class RawClient implements AutoCloseable {
 
-    private static final int PATIENCE_MS = 15_000;
+    private static final int TIMEOUT_MS = 15_000;
 
     private final Socket socket;
     private final OutputStream out;
@@ -36,7 +36,7 @@ public final class RawClient implements AutoCloseable {
 
     private static Socket connect(Socket socket, int port) throws IOException {
         socket.setReceiveBufferSize(64 * 1024);
-        socket.connect(new java.net.InetSocketAddress("127.0.0.1", port), PATIENCE_MS);
+        socket.connect(new java.net.InetSocketAddress("127.0.0.1", port), TIMEOUT_MS);
         return socket;
     }
 
@@ -44,7 +44,7 @@ public final class RawClient implements AutoCloseable {
     public RawClient(Socket socket) throws IOException {
         this.socket = socket;
         socket.setTcpNoDelay(true);
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         out = socket.getOutputStream();
         in = new DataInputStream(socket.getInputStream());
     }
@@ -144,7 +144,7 @@ public final class RawClient implements AutoCloseable {
         } catch (SocketTimeoutException e) {
             return true;
         } finally {
-            socket.setSoTimeout(PATIENCE_MS);
+            socket.setSoTimeout(TIMEOUT_MS);
         }
     }
 

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 public final class WebSocketWire implements WebSocket.Listener, AutoCloseable {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
-    private static final long PATIENCE_S = 60;
+    private static final long TIMEOUT_S = 60;
 
     private final CompletableFuture<ByteBuffer> pong = new CompletableFuture<>();
     private final CompletableFuture<Integer> closed = new CompletableFuture<>();
@@ -66,7 +66,7 @@ public final class WebSocketWire implements WebSocket.Listener, AutoCloseable {
     }
 
     private synchronized ByteBuffer take(int count) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_S);
         while (received.size() - taken < count) {
             assertThat(System.nanoTime()).as("more bytes in time").isLessThan(deadline);
             wait(1_000);

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 class StrangersTest {
 
     private static final String HOST = "127.0.0.1";
-    private static final int PATIENCE_S = 60;
+    private static final int TIMEOUT_S = 60;
 
     private static final String SILENT = "";
     private static final String BEGINS_A_HANDSHAKE = "\u0016";
@@ -67,7 +67,7 @@ class StrangersTest {
     }
 
     private static <T> T done(Future<T> future) throws Exception {
-        return future.toCompletionStage().toCompletableFuture().get(PATIENCE_S, TimeUnit.SECONDS);
+        return future.toCompletionStage().toCompletableFuture().get(TIMEOUT_S, TimeUnit.SECONDS);
     }
 
     @Test
@@ -99,7 +99,7 @@ class StrangersTest {
                 assertHungUp(stranger);
             }
 
-            await().atMost(PATIENCE_S, TimeUnit.SECONDS).untilAsserted(() -> assertThat(strangers)
+            await().atMost(TIMEOUT_S, TimeUnit.SECONDS).untilAsserted(() -> assertThat(strangers)
                     .allSatisfy(stranger -> assertThat(List.copyOf(log.list).stream()
                                     .map(ILoggingEvent::getFormattedMessage)
                                     .filter(line -> line.startsWith("refused ")
@@ -127,7 +127,7 @@ class StrangersTest {
 
     /** Closed, or reset. */
     private static void assertHungUp(Socket stranger) throws IOException {
-        stranger.setSoTimeout((int) TimeUnit.SECONDS.toMillis(PATIENCE_S));
+        stranger.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TIMEOUT_S));
         try {
             stranger.getInputStream().readAllBytes();
         } catch (java.net.SocketException reset) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.peer;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.peer.ClusterFormation.Identity;
@@ -35,7 +36,6 @@ import org.junit.jupiter.api.condition.OS;
 class ClusterFormationTest {
 
     private static final String NAME = "nodes";
-    private static final long PATIENCE_S = 60;
     private static final NodeTls TLS = NodeTls.of("a secret of the test", NodeTls.Mode.AUTO);
 
     private final Vertx vertx = Vertx.vertx();
@@ -85,7 +85,7 @@ class ClusterFormationTest {
     }
 
     private static <T> T await(Future<T> future) throws Exception {
-        return future.toCompletionStage().toCompletableFuture().get(PATIENCE_S, TimeUnit.SECONDS);
+        return future.toCompletionStage().toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     @AfterEach
@@ -111,7 +111,7 @@ class ClusterFormationTest {
         known.set(1);
         List<PeerAddress> told = List.of(new PeerAddress(NAME, port));
         Future<Identity> first = node(1, told, 3).identify(Optional.empty(), false);
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> lookups.get() >= 3);
+        Awaitility.await().atMost(TIMEOUT).until(() -> lookups.get() >= 3);
         assertThat(first.isComplete()).isFalse();
         Future<Identity> second = node(2, told, 3).identify(Optional.empty(), false); // it knows of the first
         Future<Identity> third = node(3, told, 3).identify(Optional.empty(), false);
@@ -154,7 +154,7 @@ class ClusterFormationTest {
                 "directory 1",
                 () -> view(-1),
                 (node, directory, at, observes) -> Future.failedFuture(""));
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> admitted.contains(true));
+        Awaitility.await().atMost(TIMEOUT).until(() -> admitted.contains(true));
     }
 
     @Test
@@ -177,7 +177,7 @@ class ClusterFormationTest {
                         "directory 2",
                         () -> new QuorumView(requests.get() == 0 ? -1 : 1, 1, 1, view(1).voters(), observers),
                         (node, directory, at, observes) -> Future.failedFuture("not the leader"));
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> requests.get() >= 2);
+        Awaitility.await().atMost(TIMEOUT).until(() -> requests.get() >= 2);
     }
 
     @Test
@@ -200,12 +200,12 @@ class ClusterFormationTest {
                 "directory 2",
                 () -> new QuorumView(1, 2, 1, view(1).voters(), List.of()),
                 (node, directory, at, observes) -> Future.failedFuture("not the leader"));
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> requests.get() >= 3);
+        Awaitility.await().atMost(TIMEOUT).until(() -> requests.get() >= 3);
         assertThat(removals).as("the leader is of an earlier term").hasValue(0);
 
         leaderTerm.set(2);
 
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> removals.get() == 1);
+        Awaitility.await().atMost(TIMEOUT).until(() -> removals.get() == 1);
     }
 
     @Test
@@ -232,12 +232,10 @@ class ClusterFormationTest {
 
         admits.set(false);
         voter.set("of another process");
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict()
-                .isPresent());
+        Awaitility.await().atMost(TIMEOUT).until(() -> second.conflict().isPresent());
 
         admits.set(true);
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict()
-                .isEmpty());
+        Awaitility.await().atMost(TIMEOUT).until(() -> second.conflict().isEmpty());
         assertThat(voter).hasValue("own");
     }
 
@@ -273,7 +271,7 @@ class ClusterFormationTest {
 
         member(3, told, "the cluster", () -> -1);
 
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> admitted.contains(3));
+        Awaitility.await().atMost(TIMEOUT).until(() -> admitted.contains(3));
     }
 
     @Test
@@ -315,8 +313,7 @@ class ClusterFormationTest {
         ClusterFormation first = member(1, told, "ours", () -> 1);
         AtomicInteger leader = new AtomicInteger(-1);
         ClusterFormation second = member(2, told, "theirs", leader::get);
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict()
-                .isPresent());
+        Awaitility.await().atMost(TIMEOUT).until(() -> second.conflict().isPresent());
         assertThat(second.conflict().orElseThrow()).contains("cluster theirs, but node 1 to cluster ours");
         assertThat(first.conflict())
                 .as("a node without a controller serves nobody")
@@ -324,11 +321,9 @@ class ClusterFormationTest {
 
         leader.set(2);
 
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> first.conflict()
-                .isPresent());
+        Awaitility.await().atMost(TIMEOUT).until(() -> first.conflict().isPresent());
         known.set(0);
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> first.conflict()
-                .isEmpty());
+        Awaitility.await().atMost(TIMEOUT).until(() -> first.conflict().isEmpty());
     }
 
     private ClusterFormation member(int id, List<PeerAddress> told, String clusterId, IntSupplier leader)
@@ -345,7 +340,7 @@ class ClusterFormationTest {
 
     private void awaitRounds(int rounds) {
         int end = lookups.get() + rounds;
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> lookups.get() >= end);
+        Awaitility.await().atMost(TIMEOUT).until(() -> lookups.get() >= end);
     }
 
     private void oneBeginsAndTwoJoin(List<PeerAddress> told, int nodes) throws Exception {

@@ -66,7 +66,7 @@ class DirectMembershipTest {
 
     private static final NodeTls TLS = NodeTls.of("a secret of the test", NodeTls.Mode.AUTO);
 
-    private static final DeliveryOptions PATIENT = new DeliveryOptions().setSendTimeout(600_000);
+    private static final DeliveryOptions LONG_TIMEOUT = new DeliveryOptions().setSendTimeout(600_000);
     private static final DeliveryOptions HASTY = new DeliveryOptions().setSendTimeout(2_000);
 
     private final List<Node> nodes = new ArrayList<>();
@@ -129,7 +129,7 @@ class DirectMembershipTest {
     }
 
     private static Future<String> ask(Node from, int to) {
-        return ask(from, to, PATIENT);
+        return ask(from, to, LONG_TIMEOUT);
     }
 
     private static Future<String> ask(Node from, int to, DeliveryOptions options) {
@@ -163,7 +163,7 @@ class DirectMembershipTest {
                         () -> new VerticleBase() {
                             @Override
                             public Future<?> start() {
-                                return bus.ask(Addresses.controller(2), "who are you?", PATIENT);
+                                return bus.ask(Addresses.controller(2), "who are you?", LONG_TIMEOUT);
                             }
                         },
                         new DeploymentOptions()

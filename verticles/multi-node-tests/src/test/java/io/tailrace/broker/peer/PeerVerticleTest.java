@@ -34,7 +34,7 @@ class PeerVerticleTest {
 
     private static final String SECRET = "a secret of the test";
     private static final NodeTls TLS = NodeTls.of(SECRET, Mode.AUTO);
-    private static final long PATIENCE_MS = 60_000;
+    private static final long TIMEOUT_MS = 60_000;
 
     private final Vertx vertx = Vertx.vertx();
     private final PeerAddress address = freeAddress();
@@ -45,7 +45,7 @@ class PeerVerticleTest {
     }
 
     private static <T> T await(Future<T> future) throws Exception {
-        return future.toCompletionStage().toCompletableFuture().get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+        return future.toCompletionStage().toCompletableFuture().get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
     private PeerVerticle client(String secret) throws Exception {
@@ -70,13 +70,13 @@ class PeerVerticleTest {
         server.serve(0, request -> request.length() == 0 ? held.future() : Future.succeededFuture(request));
         await(vertx.deployVerticle(server));
         PeerVerticle client = client(SECRET);
-        Future<Buffer> slow = client.call(address, 0, Buffer.buffer(), PATIENCE_MS);
+        Future<Buffer> slow = client.call(address, 0, Buffer.buffer(), TIMEOUT_MS);
         List<Future<Buffer>> answers = new ArrayList<>();
         List<Buffer> asked = new ArrayList<>();
         for (int length : new int[] {1, 100, 70_000, 3_000_000, 2}) {
             Buffer request = Buffer.buffer(new byte[length]).setInt(0, length);
             asked.add(request);
-            answers.add(client.call(address, 0, request, PATIENCE_MS));
+            answers.add(client.call(address, 0, request, TIMEOUT_MS));
         }
         for (int i = 0; i < answers.size(); i++) {
             assertThat(await(answers.get(i))).isEqualTo(asked.get(i));
@@ -91,7 +91,7 @@ class PeerVerticleTest {
         server.serve(0, request -> held.future());
         await(vertx.deployVerticle(server));
         PeerVerticle client = client(SECRET);
-        Future<Buffer> patient = client.call(address, 0, Buffer.buffer("patient"), PATIENCE_MS);
+        Future<Buffer> patient = client.call(address, 0, Buffer.buffer("patient"), TIMEOUT_MS);
         Future<Buffer> hasty = client.call(address, 0, Buffer.buffer("hasty"), 300);
         Future<Buffer> hastyToo = client.call(address, 0, Buffer.buffer("hasty too"), 600);
         for (Future<Buffer> lost : List.of(hasty, hastyToo)) {
@@ -110,13 +110,13 @@ class PeerVerticleTest {
         server.onEnds(address -> {}, closed::tryComplete);
         await(vertx.deployVerticle(server));
         PeerVerticle client = client(SECRET);
-        await(client.call(address, 0, Buffer.buffer("first"), PATIENCE_MS));
+        await(client.call(address, 0, Buffer.buffer("first"), TIMEOUT_MS));
 
         assertThatThrownBy(() -> await(client.call(address, 1, Buffer.buffer(), 2 * PeerVerticle.MAX_SILENCE_MS)))
                 .hasCauseInstanceOf(TimeoutException.class);
 
         await(closed.future());
-        assertThat(await(client.call(address, 0, Buffer.buffer("again"), PATIENCE_MS)))
+        assertThat(await(client.call(address, 0, Buffer.buffer("again"), TIMEOUT_MS)))
                 .hasToString("again");
     }
 
@@ -125,9 +125,9 @@ class PeerVerticleTest {
         server.serve(0, request -> Future.failedFuture("not today"));
         await(vertx.deployVerticle(server));
         PeerVerticle client = client(SECRET);
-        assertThatThrownBy(() -> await(client.call(address, 0, Buffer.buffer("x"), PATIENCE_MS)))
+        assertThatThrownBy(() -> await(client.call(address, 0, Buffer.buffer("x"), TIMEOUT_MS)))
                 .hasMessageContaining("not today");
-        assertThatThrownBy(() -> await(client.call(address, 7, Buffer.buffer("x"), PATIENCE_MS)))
+        assertThatThrownBy(() -> await(client.call(address, 7, Buffer.buffer("x"), TIMEOUT_MS)))
                 .hasMessageContaining("does not serve requests of kind 7");
     }
 
@@ -140,7 +140,7 @@ class PeerVerticleTest {
         });
         await(vertx.deployVerticle(server));
         PeerVerticle stranger = client("another secret");
-        assertThatThrownBy(() -> await(stranger.call(address, 0, Buffer.buffer("x"), PATIENCE_MS)))
+        assertThatThrownBy(() -> await(stranger.call(address, 0, Buffer.buffer("x"), TIMEOUT_MS)))
                 .hasMessageContaining("refuses this node");
         assertThat(reached[0]).isFalse();
     }
@@ -164,10 +164,10 @@ class PeerVerticleTest {
         asked.serveStreams(1, socket -> isSsl.complete(socket.isSsl()));
         await(vertx.deployVerticle(asked));
         PeerVerticle client = client(SECRET, NodeTls.of(SECRET, ofClient));
-        Future<Buffer> answer = client.call(address, 0, Buffer.buffer("x"), PATIENCE_MS);
+        Future<Buffer> answer = client.call(address, 0, Buffer.buffer("x"), TIMEOUT_MS);
         if (reaches) {
             assertThat(await(answer)).hasToString("x");
-            await(client.open(address, 1, new AdaptiveRecvByteBufAllocator(), PATIENCE_MS));
+            await(client.open(address, 1, new AdaptiveRecvByteBufAllocator(), TIMEOUT_MS));
             assertThat(await(isSsl.future())).isEqualTo(encrypts);
         } else {
             assertThatThrownBy(() -> await(answer)).hasMessageContaining("refuses this node");
@@ -178,7 +178,7 @@ class PeerVerticleTest {
     void hangsUpOnAStrangersLongFrame() throws Exception {
         await(vertx.deployVerticle(server));
         try (Socket socket = new Socket(address.host(), address.port())) {
-            socket.setSoTimeout((int) PATIENCE_MS);
+            socket.setSoTimeout((int) TIMEOUT_MS);
             DataInputStream in = new DataInputStream(socket.getInputStream());
             in.readNBytes(in.readInt());
             socket.getOutputStream().write(Buffer.buffer().appendInt(1 << 30).getBytes());
@@ -199,11 +199,11 @@ class PeerVerticleTest {
     @Test
     void dialsAgainAfterTheOtherSideWasAway() throws Exception {
         PeerVerticle client = client(SECRET);
-        assertThatThrownBy(() -> await(client.call(address, 0, Buffer.buffer("x"), PATIENCE_MS)))
+        assertThatThrownBy(() -> await(client.call(address, 0, Buffer.buffer("x"), TIMEOUT_MS)))
                 .hasMessageContaining("cannot reach");
         server.serve(0, Future::succeededFuture);
         await(vertx.deployVerticle(server));
-        assertThat(await(client.call(address, 0, Buffer.buffer("x"), PATIENCE_MS)))
+        assertThat(await(client.call(address, 0, Buffer.buffer("x"), TIMEOUT_MS)))
                 .hasToString("x");
     }
 }

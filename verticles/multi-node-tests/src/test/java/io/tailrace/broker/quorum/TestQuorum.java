@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.quorum;
 
+import static io.tailrace.support.Eventually.TIMEOUT;
+
 import io.tailrace.broker.quorum.QuorumConfig.Voter;
 import io.tailrace.cluster.metadata.QuorumView;
 import java.io.IOException;
@@ -26,7 +28,6 @@ import org.apache.ratis.protocol.exceptions.NotLeaderException;
 final class TestQuorum implements AutoCloseable {
 
     private static final long NEVER = Long.MAX_VALUE;
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final Path dir;
     private final int silenceMs;
@@ -209,7 +210,7 @@ final class TestQuorum implements AutoCloseable {
 
     /** Another change may still be under way, or another node about to lead: asked again until it is done. */
     private void untilDone(Function<RatisMetadataLog, CompletionStage<Void>> change) throws Exception {
-        long deadline = System.nanoTime() + PATIENCE_NS;
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {
             try {
                 change.apply(log(leaderId())).toCompletableFuture().get(30, TimeUnit.SECONDS);

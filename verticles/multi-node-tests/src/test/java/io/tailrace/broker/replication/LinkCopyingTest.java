@@ -27,7 +27,7 @@ class LinkCopyingTest {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);
     private static final int LARGE_BYTES = 900_000;
-    private static final long PATIENCE_MS = 60_000;
+    private static final long TIMEOUT_MS = 60_000;
 
     @TempDir
     private Path directory;
@@ -48,7 +48,7 @@ class LinkCopyingTest {
             addresses.put(node, new PeerAddress("127.0.0.1", FreePorts.one()));
         }
         for (int node : NODES) {
-            TestNode started = new TestNode(node, directory.resolve("node-" + node), controller, PATIENCE_MS);
+            TestNode started = new TestNode(node, directory.resolve("node-" + node), controller, TIMEOUT_MS);
             nodes.put(node, started);
             started.join(addresses);
         }
@@ -63,13 +63,13 @@ class LinkCopyingTest {
             for (int leader : NODES) {
                 String value = i % 5 == 4 ? "x".repeat(LARGE_BYTES) : "value " + i;
                 assertThat(nodes.get(leader)
-                                .append(keys.get(leader - 1), value, PATIENCE_MS)
+                                .append(keys.get(leader - 1), value, TIMEOUT_MS)
                                 .error())
                         .isEqualTo(Errors.NONE);
             }
         }
         for (PartitionKey key : keys) {
-            Awaitility.await().atMost(Duration.ofMillis(PATIENCE_MS)).until(() -> nodes.values().stream()
+            Awaitility.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> nodes.values().stream()
                     .allMatch(node -> node.described(key)
                             .filter(it -> it.logEndOffset() == 10)
                             .isPresent()));

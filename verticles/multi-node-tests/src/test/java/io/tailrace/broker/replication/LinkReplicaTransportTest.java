@@ -51,7 +51,7 @@ class LinkReplicaTransportTest {
     private static final NodeTls TLS = NodeTls.of(SECRET, NodeTls.Mode.AUTO);
     private static final int LEADER = 1;
     private static final int FOLLOWER = 2;
-    private static final long PATIENCE_MS = 60_000;
+    private static final long TIMEOUT_MS = 60_000;
 
     /** One fetch that the leader was asked, and its answer. */
     private record Asked(ReplicaMessage.Fetch fetch, Promise<Answer> answer) {}
@@ -103,11 +103,11 @@ class LinkReplicaTransportTest {
     }
 
     private static <T> T done(Future<T> future) throws Exception {
-        return future.toCompletionStage().toCompletableFuture().get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+        return future.toCompletionStage().toCompletableFuture().get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
     private Asked nextAsked() throws InterruptedException {
-        Asked next = asked.poll(PATIENCE_MS, TimeUnit.MILLISECONDS);
+        Asked next = asked.poll(TIMEOUT_MS, TimeUnit.MILLISECONDS);
         assertThat(next).isNotNull();
         return next;
     }
@@ -150,11 +150,11 @@ class LinkReplicaTransportTest {
     private Node connectedFollower(PeerAddress leader) throws Exception {
         Node follower = follower(SECRET, leader);
         Awaitility.await()
-                .atMost(Duration.ofMillis(PATIENCE_MS))
+                .atMost(Duration.ofMillis(TIMEOUT_MS))
                 .pollDelay(Duration.ZERO)
                 .ignoreExceptionsMatching(failure -> failure.getCause() instanceof TimeoutException)
                 .untilAsserted(() -> {
-                    Future<Answer> answer = follower.fetch(PATIENCE_MS);
+                    Future<Answer> answer = follower.fetch(TIMEOUT_MS);
                     while (!answer.isComplete()) {
                         Asked question = asked.poll(10, TimeUnit.MILLISECONDS);
                         if (question != null) {
@@ -188,7 +188,7 @@ class LinkReplicaTransportTest {
     }
 
     private void allIsGivenBack() {
-        Awaitility.await().atMost(Duration.ofMillis(PATIENCE_MS)).until(() -> lent.stream()
+        Awaitility.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> lent.stream()
                 .allMatch(memory -> memory.refCnt() == 0));
     }
 
@@ -199,9 +199,9 @@ class LinkReplicaTransportTest {
             {}, {0}, {1}, {5, 0, 700}, {70_000}, {3 << 20, 12, 3 << 20}, {9 << 20}, {100_000, 100_000}, {2}
         };
         for (int[] lengths : answers) {
-            Future<Answer> answer = follower.fetch(PATIENCE_MS);
+            Future<Answer> answer = follower.fetch(TIMEOUT_MS);
             Asked question = nextAsked();
-            assertThat(question.fetch()).isEqualTo(fetchOf(PATIENCE_MS));
+            assertThat(question.fetch()).isEqualTo(fetchOf(TIMEOUT_MS));
             question.answer().complete(records(lengths));
 
             Answer got = done(answer);
@@ -226,7 +226,7 @@ class LinkReplicaTransportTest {
         nextAsked().answer().complete(records(1_500_000)); // at least three seconds
         done(answer).release().run();
 
-        Future<Answer> next = follower.fetch(PATIENCE_MS);
+        Future<Answer> next = follower.fetch(TIMEOUT_MS);
         Asked question = nextAsked();
         question.answer().complete(records());
         done(next).release().run();
@@ -268,7 +268,7 @@ class LinkReplicaTransportTest {
         Asked late = nextAsked();
         assertThatThrownBy(() -> done(hasty)).hasCauseInstanceOf(TimeoutException.class);
 
-        Future<Answer> next = follower.fetch(PATIENCE_MS);
+        Future<Answer> next = follower.fetch(TIMEOUT_MS);
         Asked question = nextAsked();
         late.answer().complete(records(11, 11));
         question.answer().complete(records(22));
@@ -281,24 +281,24 @@ class LinkReplicaTransportTest {
     void aNodeWithoutTheSecretGetsNothing() throws Exception {
         connectedFollower();
         Node stranger = follower("another secret");
-        assertThatThrownBy(() -> done(stranger.fetch(PATIENCE_MS))).hasMessageContaining("refuses this node");
+        assertThatThrownBy(() -> done(stranger.fetch(TIMEOUT_MS))).hasMessageContaining("refuses this node");
         assertThat(asked).isEmpty();
     }
 
     @Test
     void anUnknownNodeIsNotWaitedFor() throws Exception {
         Node lost = new Node(leaderPort, Optional.empty());
-        assertThatThrownBy(() -> done(lost.fetch(10 * PATIENCE_MS)))
+        assertThatThrownBy(() -> done(lost.fetch(10 * TIMEOUT_MS)))
                 .hasMessageContaining("the address of node 1 is unknown");
     }
 
     @Test
     void aReleaseOvertakesTheFetchThatWaits() throws Exception {
         Node follower = connectedFollower();
-        Future<Answer> answer = follower.fetch(PATIENCE_MS);
+        Future<Answer> answer = follower.fetch(TIMEOUT_MS);
         Asked question = nextAsked();
         follower.release();
-        assertThat(released.poll(PATIENCE_MS, TimeUnit.MILLISECONDS)).isEqualTo(new ReplicaMessage.Release(FOLLOWER));
+        assertThat(released.poll(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isEqualTo(new ReplicaMessage.Release(FOLLOWER));
         question.answer().complete(records(1));
         done(answer).release().run();
     }
@@ -306,15 +306,15 @@ class LinkReplicaTransportTest {
     @Test
     void aStoppingLeaderAnswersWaitingFetchesAndNoLaterOnes() throws Exception {
         Node follower = connectedFollower();
-        Future<Answer> waiting = follower.fetch(PATIENCE_MS);
+        Future<Answer> waiting = follower.fetch(TIMEOUT_MS);
         Asked question = nextAsked();
         assertThat(service).isNotNull();
         done(service.end());
         question.answer().complete(records(5));
         done(waiting).release().run();
 
-        assertThatThrownBy(() -> done(follower.fetch(PATIENCE_MS))).hasMessageContaining("closed the connection");
-        assertThatThrownBy(() -> done(follower.fetch(PATIENCE_MS))).hasMessageContaining("does not take it");
+        assertThatThrownBy(() -> done(follower.fetch(TIMEOUT_MS))).hasMessageContaining("closed the connection");
+        assertThatThrownBy(() -> done(follower.fetch(TIMEOUT_MS))).hasMessageContaining("does not take it");
         assertThat(asked).isEmpty();
         allIsGivenBack();
     }
@@ -322,7 +322,7 @@ class LinkReplicaTransportTest {
     @Test
     void theEndOfServingIsReportedWhereItServed() throws Exception {
         Node follower = connectedFollower();
-        Future<Answer> waiting = follower.fetch(PATIENCE_MS);
+        Future<Answer> waiting = follower.fetch(TIMEOUT_MS);
         Asked question = nextAsked();
         assertThat(service).isNotNull();
         Promise<@Nullable Context> told = Promise.promise();
@@ -337,10 +337,10 @@ class LinkReplicaTransportTest {
     @Test
     void aFollowerThatComesAnewTakesThePlaceOfItsOlderConnection() throws Exception {
         Node before = connectedFollower();
-        Future<Answer> waiting = before.fetch(PATIENCE_MS);
+        Future<Answer> waiting = before.fetch(TIMEOUT_MS);
         nextAsked();
         Node after = follower(SECRET);
-        Future<Answer> answer = after.fetch(PATIENCE_MS);
+        Future<Answer> answer = after.fetch(TIMEOUT_MS);
         nextAsked().answer().complete(records(3));
 
         assertThat(done(answer).fetched().results()).hasSize(1);
@@ -350,11 +350,11 @@ class LinkReplicaTransportTest {
     @Test
     void aFetchThatCannotBeAnsweredFailsAtOnce() throws Exception {
         Node follower = connectedFollower();
-        Future<Answer> answer = follower.fetch(PATIENCE_MS);
+        Future<Answer> answer = follower.fetch(TIMEOUT_MS);
         nextAsked().answer().fail("something is wrong here");
         assertThatThrownBy(() -> done(answer)).hasMessageContaining("closed the connection");
 
-        Future<Answer> next = follower.fetch(PATIENCE_MS);
+        Future<Answer> next = follower.fetch(TIMEOUT_MS);
         nextAsked().answer().complete(records(3));
         assertThat(done(next).fetched().results()).hasSize(1);
     }

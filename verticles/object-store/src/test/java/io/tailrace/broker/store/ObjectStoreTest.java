@@ -39,7 +39,7 @@ import software.amazon.awssdk.http.SdkHttpRequest;
  */
 final class ObjectStoreTest {
 
-    private static final long PATIENCE_MS = 60_000;
+    private static final long TIMEOUT_MS = 60_000;
     private static final S3Login LOGIN = new S3Login("test", "test-secret", "");
     private static final StoreKey KEY = new StoreKey(new byte[32]);
 
@@ -61,8 +61,8 @@ final class ObjectStoreTest {
     private ObjectStore open(String kind) {
         String server = System.getProperty("tailrace.s3.endpoint");
         return kind.equals("directory")
-                ? new DirectoryStore(dir.resolve("new"), PATIENCE_MS)
-                : open(server == null ? new SmallBucket(vertx).endpoint : URI.create(server), "bucket", PATIENCE_MS);
+                ? new DirectoryStore(dir.resolve("new"), TIMEOUT_MS)
+                : open(server == null ? new SmallBucket(vertx).endpoint : URI.create(server), "bucket", TIMEOUT_MS);
     }
 
     private ObjectStore open(URI endpoint, String bucket, long timeoutMs) {
@@ -134,7 +134,7 @@ final class ObjectStoreTest {
 
     @Test
     void rejectsAnObjectThatWasChangedOrRenamed() throws IOException {
-        try (ObjectStore store = new DirectoryStore(dir, PATIENCE_MS)) {
+        try (ObjectStore store = new DirectoryStore(dir, TIMEOUT_MS)) {
             write(store, "one", new byte[40_000]);
             byte[] stored = Files.readAllBytes(dir.resolve("one"));
             Files.write(dir.resolve("other"), stored);
@@ -153,7 +153,7 @@ final class ObjectStoreTest {
     @Test
     void retriesRequestsThatTheServerAsksToRepeat() throws IOException {
         SmallBucket bucket = new SmallBucket(vertx);
-        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+        try (ObjectStore store = open(bucket.endpoint, "bucket", TIMEOUT_MS)) {
             bucket.toFail.set(4);
             assertThatThrownBy(() -> write(store, "x", new byte[1])).hasMessageContaining("503 SlowDown");
             assertThat(bucket.puts).hasValue(4);
@@ -167,7 +167,7 @@ final class ObjectStoreTest {
     @Test
     void repeatsAnUploadAfterAClosedConnectionOrTheServersTimeout() throws IOException {
         SmallBucket bucket = new SmallBucket(vertx);
-        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+        try (ObjectStore store = open(bucket.endpoint, "bucket", TIMEOUT_MS)) {
             bucket.toCut.set(1);
             bucket.toTimeOut.set(1);
             write(store, "x", new byte[] {7});
@@ -197,7 +197,7 @@ final class ObjectStoreTest {
             S3Login login = new S3Login(Minio.ACCESS_KEY, Minio.SECRET_KEY, "");
             var address =
                     new StoreAddress.InBucket(URI.create(minio.endpoint()), "us-east-1", "bucket", "", () -> login);
-            try (ObjectStore store = address.open(vertx, PATIENCE_MS, dir)) {
+            try (ObjectStore store = address.open(vertx, TIMEOUT_MS, dir)) {
                 for (String name :
                         List.of("old/data/a", "old/points/b", "used/data/a", "used/data/b", "used/points/c")) {
                     write(store, name, new byte[1]);
@@ -214,7 +214,7 @@ final class ObjectStoreTest {
     @Test
     void repeatsAnUploadThatWasDamagedOnItsWay() throws IOException {
         SmallBucket bucket = new SmallBucket(vertx);
-        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+        try (ObjectStore store = open(bucket.endpoint, "bucket", TIMEOUT_MS)) {
             bucket.toDamage.set(1);
             write(store, "x", new byte[] {7});
             assertThat(bucket.puts).hasValue(2);
@@ -226,7 +226,7 @@ final class ObjectStoreTest {
     @Test
     void waitsForAResponseThatKeepsArriving() throws IOException {
         SmallBucket bucket = new SmallBucket(vertx);
-        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+        try (ObjectStore store = open(bucket.endpoint, "bucket", TIMEOUT_MS)) {
             write(store, "x", new byte[24]);
         }
         bucket.msPerByte = 100;
@@ -241,14 +241,14 @@ final class ObjectStoreTest {
         bucket.hangs = true;
         try (ObjectStore store = open(bucket.endpoint, "bucket", 100)) {
             assertThatThrownBy(() -> write(store, "x", new byte[1])).hasMessageContaining("100 ms");
-            Awaitility.await().atMost(Duration.ofMillis(PATIENCE_MS)).until(() -> bucket.connections.get() == 0);
+            Awaitility.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> bucket.connections.get() == 0);
             assertThat(dir).isEmptyDirectory();
         }
     }
 
     @Test
     void doesNotTakeAMissingBucketForAMissingObject() {
-        try (ObjectStore store = open(new SmallBucket(vertx).endpoint, "other", PATIENCE_MS)) {
+        try (ObjectStore store = open(new SmallBucket(vertx).endpoint, "other", TIMEOUT_MS)) {
             assertThatThrownBy(() -> store.read("x", 0, 1))
                     .isNotInstanceOf(NoSuchFileException.class)
                     .hasMessageContaining("NoSuchBucket");
@@ -278,7 +278,7 @@ final class ObjectStoreTest {
             for (String prefix : List.of("", "für uns/a+b~c=d&e%20*/")) {
                 var address = new StoreAddress.InBucket(
                         URI.create(minio.endpoint()), "us-east-1", "bucket", prefix, login::get);
-                try (ObjectStore store = address.open(vertx, PATIENCE_MS, dir)) {
+                try (ObjectStore store = address.open(vertx, TIMEOUT_MS, dir)) {
                     write(store, "f/a b", new byte[] {1, 2, 3});
                     assertThat(minio.list("bucket")).hasSize(1);
                     assertThat(read(store, "f/a b", 1, 2)).containsExactly(2, 3);

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The credentials of roles, from a server on loopback. Each role here names that server, so no request goes to a default address. */
 final class RoleLoginTest {
 
-    private static final long PATIENCE_MS = 60_000;
+    private static final long TIMEOUT_MS = 60_000;
     private static final String ROLES = "/latest/meta-data/iam/security-credentials/";
 
     private final Vertx vertx = Vertx.vertx();
@@ -147,7 +147,7 @@ final class RoleLoginTest {
     @ParameterizedTest
     @ValueSource(strings = {"web", "container", "instance"})
     void renewsCredentialsBeforeTheyExpire(String kind) throws IOException {
-        try (ObjectStore store = open(kind, PATIENCE_MS)) {
+        try (ObjectStore store = open(kind, TIMEOUT_MS)) {
             assertThat(write(store)).contains("=key1/", "session1");
             now = now.plusSeconds(3_000);
             assertThat(write(store)).contains("=key1/");
@@ -160,7 +160,7 @@ final class RoleLoginTest {
 
     @Test
     void usesOldCredentialsUntilTheyExpire() throws IOException {
-        try (ObjectStore store = open("web", PATIENCE_MS)) {
+        try (ObjectStore store = open("web", TIMEOUT_MS)) {
             write(store);
             fault = "deny";
             now = now.plusSeconds(3_400);
@@ -184,7 +184,7 @@ final class RoleLoginTest {
             """)
     void explainsABadResponseWithoutRevealingSecrets(String response, String reason) {
         fault = response;
-        try (ObjectStore store = open("container", response.equals("silent") ? 100 : PATIENCE_MS)) {
+        try (ObjectStore store = open("container", response.equals("silent") ? 100 : TIMEOUT_MS)) {
             assertThatThrownBy(() -> write(store))
                     .hasMessageContainingAll("the container's role", reason)
                     .hasMessageNotContaining("hidden");
@@ -207,7 +207,7 @@ final class RoleLoginTest {
             """)
     void namesWhyAServiceGaveNoCredentials(String kind, String response, String reason) {
         fault = response;
-        try (ObjectStore store = open(kind, response.equals("silent") ? 100 : PATIENCE_MS)) {
+        try (ObjectStore store = open(kind, response.equals("silent") ? 100 : TIMEOUT_MS)) {
             assertThatThrownBy(() -> write(store))
                     .isInstanceOf(IOException.class)
                     .hasMessageContainingAll("no credentials for", reason)
