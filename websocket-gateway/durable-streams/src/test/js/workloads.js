@@ -32,7 +32,9 @@ export async function produceAndRead(url, messages, pause) {
   }
   await producer.flush();
   assert.deepEqual(errors, []);
-  const read = await (await stream({ url, live: false })).json();
+  const response = await stream({ url, live: false });
+  // json() passes all messages as the arguments of one call, which overflows the stack. The guide has this workaround.
+  const read = messages.length <= 100_000 ? await response.json() : JSON.parse(await response.text());
   assert.equal(read.length, messages.length);
   assert.ok(JSON.stringify(read) === JSON.stringify(messages), 'the messages differ');
 }
@@ -79,6 +81,8 @@ async function open(server, docId) {
     provider.on('synced', (isSynced) => isSynced && resolve(undefined));
     provider.on('error', reject);
   });
+  // After an error the provider drops edits, and the caller would wait for them in vain.
+  provider.on('error', (error) => Promise.reject(error));
   return { text: doc.getText('text'), provider };
 }
 
@@ -107,4 +111,20 @@ export async function editAndOpen(server, docId, bytes, pause) {
   assert.ok(second.text.toString() === first.text.toString(), 'the documents differ');
   second.text.insert(0, 'live ');
   await until(() => first.text.toString().startsWith('live '));
+}
+
+/**
+ * Edits a document without waiting for the responses, as a user does. A second provider follows it, and a third opens it at the end.
+ * @param {import('@durable-streams/y-durable-streams/server').YjsServer} server
+ * @param {string} docId
+ * @param {() => Promise<boolean>} hasMore
+ */
+export async function typeAndWatch(server, docId, hasMore) {
+  const writer = await open(server.url, docId);
+  const watcher = await open(server.url, docId);
+  while (await hasMore()) writer.text.insert(writer.text.length, `${writer.text.length} `);
+  await writer.provider.flush();
+  const late = await open(server.url, docId);
+  assert.equal(late.text.toString(), writer.text.toString());
+  await until(() => watcher.text.toString() === writer.text.toString());
 }
