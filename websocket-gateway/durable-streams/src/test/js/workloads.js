@@ -65,7 +65,10 @@ export async function answer(target, imageBytes, hasMore) {
   const transport = createDurableChatTransport({ api: 'http://localhost/chat', fetchClient: () => toDurableStreamResponse({ source: source(), stream: target }) });
   const received = [];
   for await (const chunk of await transport.sendMessages({ trigger: 'submit-message', chatId: 'c', messageId: undefined, messages: [], abortSignal: undefined })) received.push(chunk);
-  assert.equal(received.length, sent.length, `the chunks of ${target.writeUrl}`);
+  if (received.length !== sent.length) {
+    const stored = await (await stream({ url: target.writeUrl, headers: target.headers, live: false })).json();
+    assert.fail(`${target.writeUrl}: ${sent.length} chunks were sent, ${stored.length} are stored, and ${received.length} have arrived`);
+  }
   assert.ok(JSON.stringify(received) === JSON.stringify(sent), `the chunks of ${target.writeUrl} differ`);
 }
 

@@ -3,6 +3,8 @@ package io.tailrace.gateway.durable;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -43,14 +45,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DurableStreams {
 
+    private static final Logger LOG = LoggerFactory.getLogger(DurableStreams.class);
+
     /** The partitions of a topic that its first stream creates, unless the node sets {@code num.partitions}. */
     public static final int DEFAULT_PARTITIONS = 8;
 
     /** How long a write is tried again that may have been written, or that a busy leader has rejected. */
     private static final long WRITE_RETRY_MS = 45_000;
 
-    /** How long a node that stops waits for the HTTP requests in flight. */
-    private static final long DRAIN_MS = 10_000;
+    /** How long a node that stops waits for long responses. A reader resumes where its response was cut. */
+    private static final long RESPONSE_DRAIN_MS = 10_000;
+
+    /**
+     * How long a node that stops waits for writes. A client repeats a write that has no reply, and another node would store
+     * it again. So this covers the retries, and still leaves a part of the stop's minute for syncing the logs.
+     */
+    private static final long WRITE_DRAIN_MS = WRITE_RETRY_MS;
 
     /** How long a request is tried again, which covers the election of a leader. */
     private static final long RETRY_MS = 10_000;
@@ -107,11 +117,8 @@ public final class DurableStreams {
     private final StreamHost host;
     private final long indexTimer;
     private final NodeProducers producers = new NodeProducers();
-
-    /** The work that a stop waits for, plus one until the stop begins. */
-    private final AtomicInteger inFlight = new AtomicInteger(1);
-
-    private final Promise<Void> drained = Promise.promise();
+    private final InFlightWork writes = new InFlightWork();
+    private final InFlightWork responses = new InFlightWork();
     private volatile boolean isDraining;
     private volatile boolean isClosed;
 
@@ -178,7 +185,7 @@ public final class DurableStreams {
 
     /** Serves an HTTP client's write. The node stops only after the reply, because the client would repeat a lost write. */
     Future<StreamReply> write(StreamRequest request) {
-        return beforeStop(() -> isDraining
+        return writes.run(() -> isDraining
                 ? Future.succeededFuture(STOPPING)
                 : producers.send(vertx.getOrCreateContext(), request, this::ask));
     }
@@ -193,26 +200,20 @@ public final class DurableStreams {
         return isDraining;
     }
 
-    /** Runs work for which {@link #drain} waits. */
-    <T> Future<T> beforeStop(Supplier<Future<T>> work) {
-        inFlight.incrementAndGet();
-        return Future.succeededFuture().compose(now -> work.get()).andThen(done -> leave());
-    }
-
-    private void leave() {
-        if (inFlight.decrementAndGet() == 0) {
-            drained.tryComplete();
-        }
+    /** Sends a long response, for which {@link #drain} waits. */
+    <T> Future<T> beforeStop(Supplier<Future<T>> response) {
+        return responses.run(response);
     }
 
     /** Rejects new HTTP requests, and waits for the writes and the long responses in flight. Call this once; it never fails. */
     public Future<Void> drain() {
         isDraining = true;
-        Promise<Void> done = vertx.getOrCreateContext().promise();
-        long timer = vertx.setTimer(DRAIN_MS, late -> drained.tryComplete());
-        drained.future().onComplete(done);
-        leave();
-        return done.future().andThen(any -> vertx.cancelTimer(timer));
+        Future<Boolean> written = writes.drain(vertx, WRITE_DRAIN_MS).onSuccess(isDrained -> {
+            if (!isDrained) {
+                LOG.warn("the node stops before it knows the outcome of all writes to durable streams; a client that repeats one may store it twice");
+            }
+        });
+        return Future.all(written, responses.drain(vertx, RESPONSE_DRAIN_MS)).mapEmpty();
     }
 
     /** Returns the topic's configs that can remove messages of a living stream. */
