@@ -150,7 +150,8 @@ final class StreamRestartsIT {
     }
 
     private static void assertOpensInAnotherBrowser(YjsSite site) {
-        String summary = "return `${text.length} ${new Uint32Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(text)))}`;";
+        String summary =
+                "return `${text.length} ${new Uint32Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(text)))}`;";
         Object written = site.run("const text = await finish();" + summary);
         site.openInAnotherBrowser();
         assertThat(site.run("const { text } = await openDocument('browser');" + summary))

@@ -11,8 +11,11 @@ final class FrameIntake {
     /** Heartbeats, commits and metadata requests are smaller than this. */
     private static final int SMALL_FRAME_BYTES = 128 << 10;
 
-    /** Larger frames leave this part of the budget free, so that small ones never queue behind a bulk load. */
-    private static final int SPARE_DIVISOR = 8;
+    /**
+     * Larger frames leave this part of the budget free, so that small ones never queue behind a bulk load. It also covers
+     * the pool's overhead: a large buffer takes up to a quarter more memory than its length.
+     */
+    private static final int SPARE_DIVISOR = 4;
 
     private final FrameAssembler frames;
     private final RequestBudget budget;

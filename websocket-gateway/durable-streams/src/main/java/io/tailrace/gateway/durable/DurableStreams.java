@@ -3,8 +3,6 @@ package io.tailrace.gateway.durable;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -32,12 +30,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Serves requests for the streams of the whole cluster, by passing each to the leader of its key's partition. The caller
@@ -210,7 +209,8 @@ public final class DurableStreams {
         isDraining = true;
         Future<Boolean> written = writes.drain(vertx, WRITE_DRAIN_MS).onSuccess(isDrained -> {
             if (!isDrained) {
-                LOG.warn("the node stops before it knows the outcome of all writes to durable streams; a client that repeats one may store it twice");
+                LOG.warn(
+                        "the node stops before it knows the outcome of all writes to durable streams; a client that repeats one may store it twice");
             }
         });
         return Future.all(written, responses.drain(vertx, RESPONSE_DRAIN_MS)).mapEmpty();
