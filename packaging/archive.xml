@@ -55,7 +55,8 @@
         <!-- The manual, in the layout of the repository, so that the links between its pages work -->
         <include>*.md</include>
         <include>docs/**</include>
-        <include>client*/README.md</include>
+        <include>client/README.md</include>
+        <include>client/*/README.md</include>
         <include>examples/README.md</include>
         <include>examples/java/README.md</include>
         <include>schemas/README.md</include>
