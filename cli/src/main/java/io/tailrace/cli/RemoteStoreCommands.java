@@ -30,8 +30,7 @@ public final class RemoteStoreCommands {
     /** Only the records show which transactions lack their markers, and attaching downloads none. */
     private static final String LOST_MARKERS =
             "If producers used transactions, the last commit markers may not have been"
-                    + " uploaded. Consumers get those records here, but after a restore from this cluster's backup,"
-                    + " read_committed consumers do not.";
+                    + " uploaded. Consumers get those records, so a transaction may be there only in part.";
 
     private static final String LIST = "tiering list";
 
