@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class CleaningPropertyTest {
 
     private static final int STEPS = 600;
-    private static final int SEEDS = Integer.getInteger("tailrace.seeds", 40);
+    private static final int SEEDS =
+            Integer.getInteger("tailrace.seeds", Boolean.getBoolean("tailrace.test.all") ? 40 : 10);
 
     static LongStream seeds() {
         Long only = Long.getLong("tailrace.seed");

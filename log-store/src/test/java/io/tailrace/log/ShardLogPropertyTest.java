@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ShardLogPropertyTest {
 
     private static final int STEPS = 250;
-    private static final int SEEDS = Integer.getInteger("tailrace.seeds", 120);
+    private static final int SEEDS =
+            Integer.getInteger("tailrace.seeds", Boolean.getBoolean("tailrace.test.all") ? 120 : 30);
 
     static LongStream seeds() {
         Long only = Long.getLong("tailrace.seed");

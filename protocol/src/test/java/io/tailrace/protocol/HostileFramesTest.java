@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** SampleFrames that are no requests: one exception, little memory, whatever the bytes. */
@@ -113,6 +114,7 @@ final class HostileFramesTest {
     }
 
     @Test
+    @Tag("cluster")
     void nestedArraysCostNoMoreThanTheReadsAllow() {
         // OffsetFetch v8: groups of (empty id, topics of (empty name, no partitions))
         ByteBuffer frame =

@@ -36,7 +36,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class CompatiblePairsTest {
 
-    private static final int PAIRS = Integer.getInteger("tailrace.schema.pairs", 300);
+    private static final int PAIRS =
+            Integer.getInteger("tailrace.schema.pairs", Boolean.getBoolean("tailrace.test.all") ? 300 : 50);
     private static final int VALUES = 10;
     private static final int JSON_VALUES = 150;
 

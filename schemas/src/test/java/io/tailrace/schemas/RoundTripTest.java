@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 /** Decoding and encoding returns the same value. The libraries write the seeded values, and Avro's unions have branches that look alike. */
 final class RoundTripTest {
 
-    private static final int SEEDS = Integer.getInteger("tailrace.schema.pairs", 300);
+    private static final int SEEDS =
+            Integer.getInteger("tailrace.schema.pairs", Boolean.getBoolean("tailrace.test.all") ? 300 : 50);
     private static final int VALUES = 10;
 
     private static byte[] throughJson(ParsedSchema schema, byte[] payload) {

@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Damaged schemas, payloads and JSON give a result or one of the two exceptions. {@code -Dtailrace.schema.fuzz=100000} runs more rounds. */
 final class SchemaFuzzTest {
 
-    private static final int ROUNDS = Integer.getInteger("tailrace.schema.fuzz", 1000);
+    private static final int ROUNDS =
+            Integer.getInteger("tailrace.schema.fuzz", Boolean.getBoolean("tailrace.test.all") ? 1000 : 150);
 
     private static final String LOGICAL =
             """

@@ -26,6 +26,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TransactionAbortableException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -63,6 +64,7 @@ class ExactlyOnceTest extends ProcessingFixture {
     /** The aborted transaction has a finished record, and a later call that waits for its send holds the only slot. */
     @ParameterizedTest
     @ValueSource(strings = {"records", "chained sends", "batches"})
+    @Tag("cluster")
     void continuesAfterAnOutageInWhichWaitingCallsUseUpTheParallelism(String form) {
         broker.createTopic("bills", 1);
         IntStream.range(0, 6).forEach(i -> write(0, "k" + i, i));
@@ -152,6 +154,7 @@ class ExactlyOnceTest extends ProcessingFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("cluster")
     void aHangingCallBecomesADeadLetterAndHealthyRecordsAreCalledOnce(boolean sendsFirst) {
         broker.createTopic("orders", 2);
         write(0, "bad", "bad");
@@ -196,6 +199,7 @@ class ExactlyOnceTest extends ProcessingFixture {
     }
 
     @Test
+    @Tag("cluster")
     void aFrequentKeyNeedsOneCallForEachRecord() {
         IntStream.range(0, 300).forEach(i -> write(0, i % 5 == 0 ? "frequent" : "k" + i, i));
         run(consumer.processInTransactions(

@@ -27,6 +27,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * decides the kind of processing, the records and the faults, but not the timing of threads. {@code -Dtailrace.seed=N
  * -Druns=M} tries others.
  */
+@Tag("cluster")
 class ProcessingSimulationTest extends ProcessingFixture {
     private static final int MAX_MESSAGE_BYTES = 20_000;
 

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PersistentMapTest {
@@ -75,6 +76,7 @@ class PersistentMapTest {
     }
 
     @Test
+    @Tag("cluster")
     void reportsChangesSinceAnyOlderVersion() {
         for (int hashes : new int[] {1, 3, 40, 1 << 20}) {
             Random random = new Random(hashes);

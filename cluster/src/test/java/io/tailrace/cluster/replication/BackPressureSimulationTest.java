@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,7 @@ class BackPressureSimulationTest {
 
     @ParameterizedTest
     @CsvSource({"1, 100, 100", "3, 40, 40", "12, 40, 10", "100, 13, 3", "1000, 100, 25", "12, 100, 0.5"})
+    @Tag("cluster")
     void acceptsRecordsAtTheRateOfTheSlowestFollower(int count, double fastMb, double slowMb) {
         follower(2, fastMb);
         follower(3, slowMb);

@@ -33,6 +33,7 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -57,6 +58,7 @@ final class KeyIndexTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("cluster")
     void agreesWithAScanAfterCompactionRetentionTruncationAndCrashes(long seed) {
         History history = new History(new Random(seed));
         for (int step = 0; step < 120; step++) {

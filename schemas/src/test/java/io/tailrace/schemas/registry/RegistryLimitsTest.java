@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -53,6 +54,7 @@ final class RegistryLimitsTest {
     }
 
     @Test
+    @Tag("cluster")
     void longNamesCountForEachElementBelowThem() {
         String name = "a".repeat(300_000);
         String enums = repeated(2_000, "{\"type\":\"enum\",\"name\":\"E%d\",\"symbols\":[]}", ",");
@@ -83,6 +85,7 @@ final class RegistryLimitsTest {
     }
 
     @Test
+    @Tag("cluster")
     void largeOrdinarySchemasFit() {
         assertThat(registry.register(
                         "a", order(repeated(20_000, "field%d string", ";").split(";", -1))))

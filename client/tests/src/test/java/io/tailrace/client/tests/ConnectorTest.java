@@ -36,6 +36,7 @@ import org.awaitility.Awaitility;
 import org.eclipse.microprofile.config.Config;
 import org.eclipse.microprofile.reactive.messaging.Message;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -222,6 +223,7 @@ class ConnectorTest extends InMemoryFixture {
 
     @ParameterizedTest
     @CsvSource({"true, ignore", "false, ignore", "true, fail", "false, dead-letter-queue"})
+    @Tag("cluster")
     void eachRecordIsBilledOnceDespiteAborts(boolean isBatch, String strategy) {
         List<String> all = IntStream.range(0, 20).mapToObj(Integer::toString).toList();
         write(all.toArray(String[]::new));

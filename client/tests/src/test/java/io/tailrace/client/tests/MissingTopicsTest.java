@@ -25,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,7 @@ class MissingTopicsTest extends InMemoryFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"read", "readToEnd", "process"})
+    @Tag("cluster")
     void creatingATopicIsLogged(String mode) {
         try (LogLines log = new LogLines()) {
             switch (mode) {
@@ -154,6 +156,7 @@ class MissingTopicsTest extends InMemoryFixture {
     }
 
     @Test
+    @Tag("cluster")
     void aGroupThatStartsAtTheEndGetsAllOfARecreatedTopic() {
         write("old");
         List<String> seen = new CopyOnWriteArrayList<>();

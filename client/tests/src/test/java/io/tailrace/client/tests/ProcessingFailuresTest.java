@@ -19,6 +19,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.serialization.LongDeserializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,6 +50,7 @@ class ProcessingFailuresTest extends InMemoryFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"records", "batches"})
+    @Tag("cluster")
     void workOutlastsAnOutageBeyondTheDeliveryTimeout(String mode) {
         useDeliveryTimeout(Duration.ofMillis(500));
         write("pen");
@@ -60,6 +62,7 @@ class ProcessingFailuresTest extends InMemoryFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"records", "batches"})
+    @Tag("cluster")
     void workThatWaitsForASendOutlastsItsOwnTimeout(String mode) {
         write("pen");
 
@@ -76,6 +79,7 @@ class ProcessingFailuresTest extends InMemoryFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"records", "batches", "transactions"})
+    @Tag("cluster")
     void aDeadLetterOutlastsAnOutage(String mode) {
         useDeliveryTimeout(Duration.ofMillis(300));
         write("bad");

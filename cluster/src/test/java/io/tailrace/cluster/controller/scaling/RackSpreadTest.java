@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In a layout such as "aabcb", the Nth node that joins is in the rack of the Nth letter. */
@@ -29,6 +30,7 @@ class RackSpreadTest {
             .toList();
 
     @Test
+    @Tag("cluster")
     void anyRackMayFailWheneverATopicWasCreated() {
         for (String layout : VotePlannerTest.layouts()) {
             for (boolean waitsForMoves : List.of(true, false)) {
@@ -41,6 +43,7 @@ class RackSpreadTest {
 
     /** With spreading turned off, the controller places replicas as earlier releases do. */
     @Test
+    @Tag("cluster")
     void anExistingClusterIsReportedAndCorrected() {
         for (String layout : VotePlannerTest.layouts()) {
             ScaledCluster cluster = cluster(layout);

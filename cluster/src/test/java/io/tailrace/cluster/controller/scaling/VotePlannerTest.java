@@ -22,6 +22,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In a layout such as "aabcb", node N is in the rack of the Nth letter. A space is a node without a rack. */
@@ -45,6 +46,7 @@ class VotePlannerTest {
     }
 
     @Test
+    @Tag("cluster")
     void anyRackMayFailAfterEveryOrderOfJoining() {
         for (String layout : layouts()) {
             forEachOrder(nodes(layout), List.of(), order -> {

@@ -426,6 +426,7 @@ class AccessIT {
     }
 
     @Test
+    @Tag("cluster")
     void theReactiveClientNamesWrongSecuritySettings() {
         Vertx vertx = Vertx.vertx();
         // A client tries for two minutes by default; each of these is known to be hopeless much earlier.
@@ -476,6 +477,7 @@ class AccessIT {
     }
 
     @Test
+    @Tag("cluster")
     void certificatesAndPasswordsChangeWhileListenersAreOpen() throws Exception {
         Path renewed = new Certificates(dir).identity("renewed");
         String store = "listener.name.sasl_ssl.ssl.keystore.location";

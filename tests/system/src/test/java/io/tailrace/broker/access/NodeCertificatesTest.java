@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Certificates of an operator between nodes, as they are set in a file. */
+@Tag("cluster")
 class NodeCertificatesTest {
 
     private static final String SECRET = "a secret of the test";

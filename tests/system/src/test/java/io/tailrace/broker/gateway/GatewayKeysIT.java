@@ -409,6 +409,7 @@ final class GatewayKeysIT {
 
     /** Without a goodbye a subscriber may come back; after some seconds it has left. */
     @Test
+    @Tag("cluster")
     void aSubscriberThatDoesNotComeBackLeaves() throws Exception {
         broker.topic("lost", 1);
         String token = token("");

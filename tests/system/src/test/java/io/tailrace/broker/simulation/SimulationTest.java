@@ -28,7 +28,7 @@ class SimulationTest {
     /** Set by {@code -Pcluster} and {@code bin/test}. */
     private static final boolean ALL = Boolean.getBoolean("tailrace.test.all");
 
-    private static final int QUICK_SEEDS = ALL ? 14 : 4;
+    private static final int QUICK_SEEDS = ALL ? 14 : 2;
 
     /** Each change of the broker changes all traces, so a situation needs many chances. The search ends at the first hit. */
     private static final int MAX_SEEDS_FOR_A_SITUATION = 300;
@@ -52,7 +52,7 @@ class SimulationTest {
     }
 
     static LongStream repeatedSeeds() {
-        return ALL ? LongStream.of(2, 5, 9) : LongStream.of(2);
+        return LongStream.of(2, 5, 9);
     }
 
     @ParameterizedTest(name = "{0}")
@@ -81,6 +81,7 @@ class SimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"DAMAGED_TAIL", "LOST_LOGS", "SLOW_PEERS"})
+    @Tag("cluster")
     void aDamagedReplicaThatReturnsLastHandsOverToACompleteOne(Scenario.Kind kind) {
         Report report = SIMULATOR.run(new Scenario(kind, 1, 5_000, Mistake.NONE), directory);
 
@@ -90,6 +91,7 @@ class SimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2})
+    @Tag("cluster")
     void stepsOfTheWallClockDisturbNothing(long seed) {
         Report report = SIMULATOR.run(new Scenario(Scenario.Kind.CLOCK_STEPS, seed, 25_000, Mistake.NONE), directory);
 
@@ -135,6 +137,7 @@ class SimulationTest {
     /** A second class loader gives all objects other identity hashes, and starts with fresh static fields. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("repeatedSeeds")
+    @Tag("cluster")
     void hasTheSameTraceTwice(long seed) {
         Report first = SIMULATOR.run(Scenario.of(seed), directory);
         Report second = SecondCopy.SIMULATOR.run(Scenario.of(seed), directory);

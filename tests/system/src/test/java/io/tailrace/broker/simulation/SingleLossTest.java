@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class SingleLossTest {
     private static final long SEED = Long.getLong("tailrace.seed", 1);
-    private static final int MAX_FAULTS = Integer.getInteger("tailrace.faults", 20);
+    private static final int MAX_FAULTS =
+            Integer.getInteger("tailrace.faults", Boolean.getBoolean("tailrace.test.all") ? 20 : 3);
 
     @TempDir
     Path directory;

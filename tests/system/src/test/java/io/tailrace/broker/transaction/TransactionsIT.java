@@ -245,6 +245,7 @@ class TransactionsIT {
     }
 
     @Test
+    @Tag("cluster")
     void aTransactionOutlivesARestartOfItsCoordinator(@TempDir Path own) throws Exception {
         BrokerFixture node = BrokerFixture.startToRestart(own);
         TopicPartition partition = node.topic("outlives", 1);
@@ -266,6 +267,7 @@ class TransactionsIT {
     }
 
     @Test
+    @Tag("cluster")
     void aLateEndDoesNotEndTheNextTransactionThoughBothHaveTheSameEpoch() throws Exception {
         try (LateEnds producer = new LateEnds(broker.port(), broker.topic("late-ends", 1), "late-ends")) {
             assertThat(producer.wrongEnds(Integer.getInteger("tailrace.late.trials", 100)))

@@ -35,8 +35,9 @@ import org.junit.jupiter.api.Test;
  */
 final class BackupSimulationTest {
 
+    private static final int DEFAULT_SEEDS = Boolean.getBoolean("tailrace.test.all") ? 100 : 15;
     private static final int SEEDS =
-            Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? 100 : 1);
+            Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? DEFAULT_SEEDS : 1);
     private static final int STEPS = 60;
     private static final long MINUTE_MS = 60_000;
     private static final StoreKey KEY = new StoreKey(new byte[32]);

@@ -29,6 +29,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A restore loses only the batches that touch a damaged frame of an object. */
@@ -42,6 +43,7 @@ final class PartialRestoreTest {
     private final List<MissingRange> missing = new ArrayList<>();
 
     @Test
+    @Tag("cluster")
     void savesEveryBatchOutsideTheDamagedFrames() throws IOException {
         for (int seed = 0; seed < 200; seed++) {
             Random random = new Random(seed * 7919L);

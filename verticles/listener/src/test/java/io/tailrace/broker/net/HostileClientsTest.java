@@ -29,6 +29,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Broken, slow, greedy and malicious clients lose their own connection, and do not affect other clients. */
@@ -146,6 +147,7 @@ final class HostileClientsTest {
 
     /** Though the frame takes longer than the broker waits for one that does not get on. */
     @Test
+    @Tag("cluster")
     void servesAClientWhoseLineIsSlow() throws IOException {
         restart(config().with(new ConnectionLimits(1000, 1000, Map.of(), 600_000, 2_000, 10_000)));
         RawClient client = broker.connect();

@@ -26,10 +26,12 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A consumer whose program is busy reads nothing for a while, in the middle of a large fetch. */
+@Tag("cluster")
 final class PausedTlsConsumersTest {
 
     private static final String PASSWORD = "changeit";

@@ -44,6 +44,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Node 1 relays to node 2. A plain socket on one of two event loops serves as the cluster port. */
@@ -178,6 +179,7 @@ final class RelayTest {
     }
 
     @Test
+    @Tag("cluster")
     void closesClientsWhoseTargetHangsOrIsDown() throws Exception {
         targetHangs = true;
         try (RawClient client = connect()) {

@@ -26,6 +26,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,6 +91,7 @@ final class ObjectStoreTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"directory", "bucket"})
+    @Tag("cluster")
     void returnsAnyRangeOfAnEncryptedObject(String kind) throws IOException {
         Random random = new Random(1);
         try (ObjectStore store = open(kind)) {
@@ -224,6 +226,7 @@ final class ObjectStoreTest {
 
     /** The response takes longer than the timeout, but no pause in it does. */
     @Test
+    @Tag("cluster")
     void waitsForAResponseThatKeepsArriving() throws IOException {
         SmallBucket bucket = new SmallBucket(vertx);
         try (ObjectStore store = open(bucket.endpoint, "bucket", TIMEOUT_MS)) {

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -182,6 +183,7 @@ final class RoleLoginTest {
             {"AccessKeyId": 7}                              | no key
             {"AccessKeyId":"a","SecretAccessKey":"hidden"}  | Expiration
             """)
+    @Tag("cluster")
     void explainsABadResponseWithoutRevealingSecrets(String response, String reason) {
         fault = response;
         try (ObjectStore store = open("container", response.equals("silent") ? 100 : TIMEOUT_MS)) {
@@ -205,6 +207,7 @@ final class RoleLoginTest {
             instance  | malformed    | not JSON
             instance  | silent       | within 100 ms
             """)
+    @Tag("cluster")
     void namesWhyAServiceGaveNoCredentials(String kind, String response, String reason) {
         fault = response;
         try (ObjectStore store = open(kind, response.equals("silent") ? 100 : TIMEOUT_MS)) {

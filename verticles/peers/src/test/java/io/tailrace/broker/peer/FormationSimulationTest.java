@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -66,6 +67,7 @@ class FormationSimulationTest {
 
     /** An outdated number matters only after several outages in a certain order, so this takes many short runs. */
     @Test
+    @Tag("cluster")
     void noClusterBeginsBesideNodesThatWereAddedBetweenOutages() {
         for (int seed = 0; seed < 10_000; seed++) {
             new Simulation(Discovery.GROWN, seed, 2).runWithOutages();

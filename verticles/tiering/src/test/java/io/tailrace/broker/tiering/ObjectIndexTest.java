@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ObjectIndexTest {
@@ -28,6 +29,7 @@ class ObjectIndexTest {
     private RemoteLog log = RemoteLog.empty(1, 0);
 
     @Test
+    @Tag("cluster")
     void oneHundredTerabytesTakeAFewKilobytesOfMetadata() throws IOException {
         int objects = (int) (100_000_000_000_000L / OBJECT_BYTES) + 1;
         int maxSpans = 0;

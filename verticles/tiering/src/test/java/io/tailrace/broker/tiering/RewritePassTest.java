@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,6 +54,7 @@ final class RewritePassTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Secrets.NONE, OLD})
+    @Tag("cluster")
     void nodesReadEachOthersObjectsUntilOnlyTheNewSecretIsNeeded(String previous) throws IOException {
         ClusterFolder before = create(previous);
         ClusterFolder during = folder(store, NEW, previous);
@@ -85,6 +87,7 @@ final class RewritePassTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Secrets.NONE, OLD})
+    @Tag("cluster")
     void aReadSurvivesARewriteBeforeAnyOfItsRequests(String previous) throws IOException {
         create(previous);
         ClusterFolder during = folder(store, NEW, previous);
@@ -102,6 +105,7 @@ final class RewritePassTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Secrets.NONE, OLD})
+    @Tag("cluster")
     void aFailureAtAnyRequestLeavesAllObjectsReadable(String previous) throws IOException {
         create(previous);
         ClusterFolder during = folder(store, NEW, previous);
@@ -172,6 +176,7 @@ final class RewritePassTest {
     }
 
     @Test
+    @Tag("cluster")
     void theEndOfAnEarlierChangeIsNotAnnouncedAsTheEndOfTheLatest() throws IOException {
         create(Secrets.NONE);
         Marker earlier = begin(folder(store, OLD, Secrets.NONE));
