@@ -147,7 +147,12 @@
     <palantir.version>2.72.0</palantir.version>
     <!-- The first compiler only: tests are over before the second has paid for itself, and it takes the core that brokers need.
          That flag shrinks the code cache to 48 MiB; the JVM would keep discarding compiled code, each time in a full collection. -->
-    <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED -Dtailrace.test.all=${test.all} @{coverage.agent}</test.jvm.args>
+    <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED -Dtailrace.test.all=${test.all} ${test.failure.log} @{coverage.agent}</test.jvm.args>
+    <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. FailureLog prints the end of the log when a test fails. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <test.failure.log>-Djunit.jupiter.extensions.autodetection.enabled=${maven.test.redirectTestOutputToFile} -Djunit.jupiter.extensions.autodetection.include=io.tailrace.support.FailureLog</test.failure.log>
+    <!-- true names each test class as it runs, and prints the stack traces of failures -->
+    <test.progress>false</test.progress>
     <!-- false lets a test run fewer seeds -->
     <test.all>false</test.all>
     <!-- The tags of the integration tests to run; all if empty -->
@@ -422,6 +427,7 @@
       <id>cluster</id>
       <properties>
         <test.all>true</test.all>
+        <test.progress>true</test.progress>
         <test.groups/>
         <test.groups.excluded>foreign-clients | ecosystem | kafka-peer</test.groups.excluded>
       </properties>
@@ -570,6 +576,7 @@
             <argLine>${test.jvm.args} --add-opens=java.base/sun.nio.ch=ALL-UNNAMED</argLine>
             <excludedGroups>${test.groups.excluded}</excludedGroups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+            <printSummary>${test.progress}</printSummary>
           </configuration>
         </plugin>
         <plugin>
@@ -580,6 +587,7 @@
             <!-- Room for the brokers of several classes. More than one JVM would not do: Maven's own, which may be of 17, would load the classes. -->
             <argLine>${test.jvm.args} -Xmx3g</argLine>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+            <printSummary>${test.progress}</printSummary>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.groups.excluded}</excludedGroups>
