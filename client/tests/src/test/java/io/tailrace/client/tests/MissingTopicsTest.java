@@ -16,6 +16,7 @@ import io.tailrace.client.Membership;
 import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.LogLines;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -37,7 +38,7 @@ class MissingTopicsTest extends InMemoryFixture {
     @ValueSource(strings = {"read", "readToEnd", "process"})
     @Tag("cluster")
     void creatingATopicIsLogged(String mode) {
-        try (LogLines log = new LogLines()) {
+        try (LogLines log = new LogLines("io.tailrace.client")) {
             switch (mode) {
                 case "read" ->
                     consumer.read(orders, Start.earliest()).subscribe().with(order -> {}, failure::set);
@@ -46,7 +47,7 @@ class MissingTopicsTest extends InMemoryFixture {
                 default -> run(consumer.process(group, orders, order -> done()));
             }
             await(() -> await(client.admin().topics()).contains(orders));
-            assertThat(log.all).anyMatch(line -> line.contains("topic " + orders + " does not exist"));
+            assertThat(log.messages()).anyMatch(line -> line.contains("topic " + orders + " does not exist"));
         }
     }
 
@@ -56,9 +57,10 @@ class MissingTopicsTest extends InMemoryFixture {
                 "bootstrap.servers", address(), "allow.auto.create.topics", "false", "delivery.timeout.ms", "500");
         consumer = TailraceClient.create(vertx, new KafkaProperties(properties).options())
                 .consumer(strings(), strings());
-        try (LogLines log = new LogLines()) {
+        try (LogLines log = new LogLines("io.tailrace.client")) {
             run(consumer.process(group, orders, order -> done()));
-            await(() -> log.all.contains("group " + group + " waits for topic " + orders + ", which does not exist"));
+            await(() -> log.messages()
+                    .contains("group " + group + " waits for topic " + orders + ", which does not exist"));
         }
         assertThatThrownBy(
                         () -> await(consumer.readToEnd(orders, Start.earliest()).toUni()))

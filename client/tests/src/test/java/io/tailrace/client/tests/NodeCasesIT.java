@@ -9,6 +9,7 @@ import io.smallrye.mutiny.Uni;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.LogLines;
 import io.tailrace.testing.RunningNode;
 import java.util.List;
 import java.util.Map;
@@ -80,9 +81,10 @@ class NodeCasesIT extends BrokerCases {
 
     @Test
     void aShareGroupLogsAMissingTopic() {
-        try (LogLines log = new LogLines()) {
+        try (LogLines log = new LogLines("io.tailrace.client")) {
             consumer.share(group, orders).subscribe().with(shared -> {}, failure::set);
-            await(() -> log.all.contains("group " + group + " waits for topic " + orders + ", which does not exist"));
+            await(() -> log.messages()
+                    .contains("group " + group + " waits for topic " + orders + ", which does not exist"));
         }
     }
 }

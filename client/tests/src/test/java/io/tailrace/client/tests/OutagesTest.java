@@ -9,9 +9,6 @@ import static io.tailrace.client.RecordFormat.strings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.smallrye.mutiny.Uni;
@@ -27,6 +24,7 @@ import io.tailrace.schemas.client.AvroRecords;
 import io.tailrace.schemas.client.RegistryErrorException;
 import io.tailrace.schemas.client.RegistryOptions;
 import io.tailrace.schemas.client.SchemaRegistryClient;
+import io.tailrace.support.LogLines;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpServerRequest;
@@ -37,6 +35,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.NetworkException;
@@ -46,7 +45,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 /** The meters of failure rules, and outages of the services on the HTTP port. */
 class OutagesTest extends InMemoryFixture {
@@ -89,26 +87,17 @@ class OutagesTest extends InMemoryFixture {
     @ValueSource(strings = {"records", "batches", "transactions"})
     @Tag("cluster")
     void retriesAndDeadLettersAreLoggedWithTheirPosition(String mode) {
-        List<String> lines = new CopyOnWriteArrayList<>();
-        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-            @Override
-            protected void append(ILoggingEvent event) {
-                if (event.getFormattedMessage().startsWith("group " + group + ": offset")) {
-                    lines.add(event.getFormattedMessage());
-                }
-            }
-        };
-        appender.start();
-        Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.client");
-        logger.addAppender(appender);
-        try {
+        List<String> lines;
+        try (LogLines log = new LogLines("io.tailrace.client")) {
+            Supplier<List<String>> ofGroup = () -> log.messages().stream()
+                    .filter(line -> line.startsWith("group " + group + ": offset"))
+                    .toList();
             write("pen");
             run(process(mode, value -> Uni.createFrom()
                             .failure(new IllegalStateException("db", new ConnectException("down"))))
                     .onFailure(retry(1, Duration.ofMillis(1)).then(deadLetter(dead))));
-            await(() -> lines.size() >= 2);
-        } finally {
-            logger.detachAppender(appender);
+            await(() -> ofGroup.get().size() >= 2);
+            lines = ofGroup.get();
         }
 
         String position = "group " + group + ": offset 0 of " + orders + "-0 ";

@@ -5,11 +5,9 @@ import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.LogLines;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.Socket;
@@ -22,7 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
@@ -40,7 +37,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** The port for browsers with a certificate of its own, which is renewed. */
 @Timeout(120)
@@ -218,34 +214,33 @@ final class GatewayTlsIT {
 
     @Test
     void aRenewedCertificateIsShownWithoutARestart() throws Exception {
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.start();
-        ((Logger) LoggerFactory.getLogger("io.tailrace.broker.CertificateWatch")).addAppender(log);
-        put("second");
-        await().atMost(TIMEOUT_S, TimeUnit.SECONDS).untilAsserted(() -> {
+        try (LogLines log = new LogLines("io.tailrace.broker.CertificateWatch")) {
+            put("second");
+            await().atMost(TIMEOUT_S, TimeUnit.SECONDS).untilAsserted(() -> {
+                assertThat(shown(node.httpPort())).isEqualTo("CN=second");
+                assertThat(shown(Integer.parseInt(node.address("SSL").split(":")[1])))
+                        .isEqualTo("CN=second");
+            });
+            String whole = Files.readString(identity);
+            String other = pem("first");
+            Files.writeString(
+                    identity,
+                    whole.substring(0, whole.indexOf("-----BEGIN CERT"))
+                            + other.substring(other.indexOf("-----BEGIN CERT")));
+            await().atMost(TIMEOUT_S, TimeUnit.SECONDS).until(() -> log.messages().stream()
+                    .anyMatch(line -> line.contains("the key is not that of the certificate")));
             assertThat(shown(node.httpPort())).isEqualTo("CN=second");
-            assertThat(shown(Integer.parseInt(node.address("SSL").split(":")[1])))
-                    .isEqualTo("CN=second");
-        });
-        String whole = Files.readString(identity);
-        String other = pem("first");
-        Files.writeString(
-                identity,
-                whole.substring(0, whole.indexOf("-----BEGIN CERT"))
-                        + other.substring(other.indexOf("-----BEGIN CERT")));
-        await().atMost(TIMEOUT_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
-                .anyMatch(line -> line.getFormattedMessage().contains("the key is not that of the certificate")));
-        assertThat(shown(node.httpPort())).isEqualTo("CN=second");
 
-        new Certificates(dir).identity("expired", 100, "ip:127.0.0.1");
-        put("expired");
-        await().atMost(TIMEOUT_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
-                .anyMatch(line -> line.getFormattedMessage().contains("has expired")));
-        assertThat(shown(node.httpPort())).isEqualTo("CN=second");
+            new Certificates(dir).identity("expired", 100, "ip:127.0.0.1");
+            put("expired");
+            await().atMost(TIMEOUT_S, TimeUnit.SECONDS)
+                    .until(() -> log.messages().stream().anyMatch(line -> line.contains("has expired")));
+            assertThat(shown(node.httpPort())).isEqualTo("CN=second");
 
-        put("first");
-        await().atMost(TIMEOUT_S, TimeUnit.SECONDS)
-                .untilAsserted(() -> assertThat(shown(node.httpPort())).isEqualTo("CN=first"));
+            put("first");
+            await().atMost(TIMEOUT_S, TimeUnit.SECONDS)
+                    .untilAsserted(() -> assertThat(shown(node.httpPort())).isEqualTo("CN=first"));
+        }
     }
 
     @Test

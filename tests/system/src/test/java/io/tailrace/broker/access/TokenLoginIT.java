@@ -8,10 +8,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.tailrace.broker.BrokerFixture;
@@ -21,6 +17,7 @@ import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.support.Golden;
+import io.tailrace.support.LogLines;
 import io.vertx.core.Vertx;
 import java.net.URI;
 import java.nio.file.Files;
@@ -53,7 +50,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Users of a company's own log-in service (OAUTHBEARER), by a stock client and byte by byte. */
 class TokenLoginIT {
@@ -318,21 +314,12 @@ class TokenLoginIT {
 
     /** Returns the log lines about the connection that the work opens. The nodes of other tests use the same logger. */
     private static List<String> logged(Work work) throws Exception {
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        Logger logger = (Logger) LoggerFactory.getLogger(SaslAuthenticator.class);
-        log.start();
-        logger.setLevel(Level.INFO);
-        logger.addAppender(log);
-        try {
+        try (LogLines log = new LogLines(SaslAuthenticator.class.getName()).withInfo()) {
             work.run();
-        } finally {
-            logger.detachAppender(log);
-            logger.setLevel(null);
+            return log.messages().stream()
+                    .filter(line -> line.contains(":" + lastClientPort + " "))
+                    .toList();
         }
-        return log.list.stream()
-                .map(ILoggingEvent::getFormattedMessage)
-                .filter(line -> line.contains(":" + lastClientPort + " "))
-                .toList();
     }
 
     /** The last answer to a token. */

@@ -10,10 +10,8 @@ import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.LogLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -24,8 +22,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
@@ -37,12 +33,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Bad days of a single node's backup: each shows in the status, and a restore saves the remaining data. */
 final class BackupFaultsIT {
 
-    private static final Logger BACKUP_LOG = (Logger) LoggerFactory.getLogger("io.tailrace.broker.backup");
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final TopicPartition PRICES = new TopicPartition("prices", 0);
 
@@ -51,29 +45,22 @@ final class BackupFaultsIT {
 
     private Backups backups;
 
-    private final Queue<String> errors = new ConcurrentLinkedQueue<>();
-    private final AppenderBase<ILoggingEvent> errorLog = new AppenderBase<>() {
-        @Override
-        protected void append(ILoggingEvent event) {
-            if (event.getLevel().equals(Level.ERROR)) {
-                errors.add(event.getFormattedMessage());
-            }
-        }
-    };
+    private final LogLines log = new LogLines("io.tailrace.broker.backup");
 
     @AfterEach
     void stopListening() {
-        BACKUP_LOG.detachAppender(errorLog);
+        log.close();
     }
 
     private void awaitError(String text) {
-        await().untilAsserted(() -> assertThat(errors).anyMatch(it -> it.contains(text)));
+        await().untilAsserted(() -> assertThat(log.events())
+                .anyMatch(it -> it.getLevel().equals(Level.ERROR)
+                        && it.getFormattedMessage().contains(text)));
     }
 
     @BeforeEach
     void chooseThePlace() {
-        errorLog.start();
-        BACKUP_LOG.addAppender(errorLog);
+
         backups = new Backups(dir.resolve("mount/backup"));
     }
 

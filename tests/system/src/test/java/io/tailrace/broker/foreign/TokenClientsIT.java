@@ -3,12 +3,9 @@ package io.tailrace.broker.foreign;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.access.Issuer;
+import io.tailrace.support.LogLines;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,14 +13,12 @@ import org.jose4j.jwt.NumericDate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.slf4j.LoggerFactory;
 
 /** librdkafka and franz-go, unchanged, log in with tokens that a log-in service gives them (OIDC, client credentials). */
 @Tag("foreign-clients")
@@ -47,8 +42,7 @@ final class TokenClientsIT {
     private static Issuer issuer;
     private static BrokerFixture node;
 
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.broker.access");
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private final LogLines log = new LogLines("io.tailrace.broker.access").withInfo();
 
     @BeforeAll
     static void start() throws Exception {
@@ -81,17 +75,9 @@ final class TokenClientsIT {
         }
     }
 
-    @BeforeEach
-    void listen() {
-        log.start();
-        logger.setLevel(Level.INFO);
-        logger.addAppender(log);
-    }
-
     @AfterEach
     void goBackToGoodTokens() throws Exception {
-        logger.detachAppender(log);
-        logger.setLevel(null);
+        log.close();
         issuer.says(claims -> {});
         issuer.changeKey();
     }
@@ -125,13 +111,10 @@ final class TokenClientsIT {
 
     private void assertRefused(Client client, String cause) throws Exception {
         assertThat(run(client)).startsWith("refused ").doesNotContain(cause);
-        assertThat(List.copyOf(log.list))
-                .extracting(ILoggingEvent::getFormattedMessage)
-                .isNotEmpty()
-                .allSatisfy(line -> assertThat(line)
-                        .contains("authentication failed")
-                        .contains(cause)
-                        .doesNotContain("eyJ"));
+        assertThat(log.messages()).isNotEmpty().allSatisfy(line -> assertThat(line)
+                .contains("authentication failed")
+                .contains(cause)
+                .doesNotContain("eyJ"));
     }
 
     private static String run(Client client) throws Exception {

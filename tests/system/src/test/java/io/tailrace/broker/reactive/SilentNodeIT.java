@@ -4,9 +4,6 @@ package io.tailrace.broker.reactive;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import io.smallrye.mutiny.Uni;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.cli.CommandLine;
@@ -18,6 +15,7 @@ import io.tailrace.client.TailraceClient;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.LogLines;
 import io.vertx.core.Vertx;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -53,7 +51,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tailrace's own clients continue while one of three nodes is paused. That node leads a partition of each topic,
@@ -76,22 +73,14 @@ final class SilentNodeIT {
     private final Vertx vertx = Vertx.vertx();
     private final int firstHttpPort = FreePorts.inARow(3);
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
-    private final List<String> logLines = new CopyOnWriteArrayList<>();
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.client");
-    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-        @Override
-        protected void append(ILoggingEvent event) {
-            logLines.add(event.getFormattedMessage());
-        }
-    };
+    private final LogLines log = new LogLines("io.tailrace.client");
     private final List<Process> processes = new ArrayList<>();
     private ClusterProcesses cluster;
     private int silent;
 
     @BeforeEach
     void start() throws Exception {
-        appender.start();
-        logger.addAppender(appender);
+
         cluster = new ClusterProcesses(dir, 3);
         for (int node = 1; node <= 3; node++) {
             cluster.start(
@@ -130,7 +119,7 @@ final class SilentNodeIT {
 
     @AfterEach
     void stop() {
-        logger.detachAppender(appender);
+        log.close();
         processes.forEach(Process::destroyForcibly);
         cluster.close();
         vertx.close().await();
@@ -189,7 +178,7 @@ final class SilentNodeIT {
         cluster.eventually(() -> assertThat(shared).hasSize(2 * RECORDS));
         assertThat(groups.get()).contains("workers");
         cluster.eventually(() -> assertThat(await(client.health()).trouble()).isEmpty());
-        assertThat(logLines)
+        assertThat(log.messages())
                 .anyMatch(line ->
                         line.startsWith("node " + silent + " at " + cluster.address(silent) + " does not respond"));
         assertThat(failures).isEmpty();

@@ -6,9 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -18,6 +15,7 @@ import io.tailrace.broker.net.KafkaListener;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.tailrace.support.LogLines;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -33,10 +31,8 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -78,7 +74,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Three nodes in this process, on 127.0.0.11 to 127.0.0.13. Every client of a shared address connects to node 1. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
@@ -111,14 +106,7 @@ final class SharedAddressIT {
 
     private static final String PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
 
-    private static final Logger LISTENER_LOG = (Logger) LoggerFactory.getLogger(KafkaListener.class);
-    private static final Queue<String> LINES = new ConcurrentLinkedQueue<>();
-    private static final AppenderBase<ILoggingEvent> APPENDER = new AppenderBase<>() {
-        @Override
-        protected void append(ILoggingEvent event) {
-            LINES.add(event.getFormattedMessage());
-        }
-    };
+    private static LogLines listenerLog;
 
     @TempDir
     static Path dir;
@@ -131,8 +119,7 @@ final class SharedAddressIT {
 
     @BeforeAll
     static void start() throws Exception {
-        APPENDER.start();
-        LISTENER_LOG.addAppender(APPENDER);
+        listenerLog = new LogLines(KafkaListener.class.getName());
         Certificates certificates = new Certificates(dir);
         identity = certificates.identity("alice");
         trusted = certificates.trusting("trusted", identity);
@@ -225,7 +212,7 @@ final class SharedAddressIT {
 
     @AfterAll
     static void stop() {
-        LISTENER_LOG.detachAppender(APPENDER);
+        listenerLog.close();
         nodes.stream()
                 .map(node -> CompletableFuture.runAsync(node::close, Thread::startVirtualThread))
                 .toList()
@@ -492,7 +479,9 @@ final class SharedAddressIT {
         balancer.send(HexFormat.of().parseHex("0d0a0d0a000d0a515549540a20000000"));
         check.shutdownOutput();
         assertThat(balancer.isHungUpOn()).isTrue();
-        assertThat(LINES).as("after a health check").noneMatch(it -> it.contains("it asks for node 0"));
+        assertThat(listenerLog.messages())
+                .as("after a health check")
+                .noneMatch(it -> it.contains("it asks for node 0"));
 
         assertTurnedAwayAt(FIRST_PORT);
         assertLogged("it asks for node 0, which is not in the cluster");
@@ -504,8 +493,8 @@ final class SharedAddressIT {
             assertThat(errors(nameless, "spread", 1)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
             assertThat(errors(fixed, "spread", 1)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
             assertThat(addresses(fixedLookups)).hasSize(3);
-            assertThat(LINES).anyMatch(it -> it.contains("it names no node, but"));
-            assertThat(LINES).anyMatch(it -> it.contains("it names this node, but"));
+            assertThat(listenerLog.messages()).anyMatch(it -> it.contains("it names no node, but"));
+            assertThat(listenerLog.messages()).anyMatch(it -> it.contains("it names this node, but"));
         });
         assertLogged(
                 "it names no node, but its requests are for another. The client must send each node's own host name");
@@ -514,14 +503,16 @@ final class SharedAddressIT {
             addresses(fixedLookups);
             errors(fixed, "spread", 1);
         }
-        assertThat(LINES)
+        assertThat(listenerLog.messages())
                 .filteredOn(it -> it.contains("it names this node, but"))
                 .hasSize(1);
 
         for (int i = 0; i < 200; i++) {
             assertTurnedAwayAt(FIRST_PORT);
         }
-        assertThat(LINES).filteredOn(it -> it.contains("it asks for node 0")).hasSizeLessThan(200);
+        assertThat(listenerLog.messages())
+                .filteredOn(it -> it.contains("it asks for node 0"))
+                .hasSizeLessThan(200);
     }
 
     private void assertTurnedAwayAt(int port) throws Exception {
@@ -572,7 +563,7 @@ final class SharedAddressIT {
     }
 
     private static void assertLogged(String text) {
-        eventually(() -> assertThat(LINES).anyMatch(it -> it.contains(text)));
+        eventually(() -> assertThat(listenerLog.messages()).anyMatch(it -> it.contains(text)));
     }
 
     private static double metric(int node, String name) throws Exception {

@@ -3,12 +3,10 @@ package io.tailrace.broker.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.NodeIdentity;
 import io.tailrace.broker.request.RequestContext;
+import io.tailrace.support.LogLines;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -19,9 +17,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 final class WrongNodeWatchTest {
 
@@ -31,8 +27,7 @@ final class WrongNodeWatchTest {
                     .setPartitions(List.of(new ListOffsetsResponseData.ListOffsetsPartitionResponse()
                             .setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code())))));
 
-    private final Logger logger = (Logger) LoggerFactory.getLogger(KafkaListener.class);
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private final LogLines log = new LogLines(KafkaListener.class.getName());
     private final WrongNodeWatch.Refreshes refreshes = new WrongNodeWatch.Refreshes();
     private final ConnectionServices services = new ConnectionServices(
             ListenerFixture.config(),
@@ -42,15 +37,9 @@ final class WrongNodeWatchTest {
     private final WrongNodeWatch nameless = new WrongNodeWatch(services, refreshes, false);
     private long nowMs;
 
-    @BeforeEach
-    void captureLog() {
-        log.start();
-        logger.addAppender(log);
-    }
-
     @AfterEach
     void releaseLog() {
-        logger.detachAppender(log);
+        log.close();
     }
 
     @Test
@@ -105,8 +94,7 @@ final class WrongNodeWatchTest {
     }
 
     private List<String> advice() {
-        return log.list.stream()
-                .map(ILoggingEvent::getFormattedMessage)
+        return log.messages().stream()
                 .filter(line -> line.contains("client reached a wrong node"))
                 .toList();
     }

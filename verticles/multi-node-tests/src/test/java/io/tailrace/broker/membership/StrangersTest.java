@@ -4,15 +4,12 @@ package io.tailrace.broker.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.hazelcast.core.HazelcastInstance;
 import io.tailrace.broker.trust.BusTransport;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.OlderNodes;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.LogLines;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -27,10 +24,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** The membership port and the event bus disconnect a peer that does not authenticate as a node, and keep real nodes. */
 @Tag("cluster")
@@ -43,22 +38,13 @@ class StrangersTest {
     private static final String BEGINS_A_HANDSHAKE = "\u0016";
     private static final String PLAIN = "GET / HTTP/1.1\r\n\r\n";
 
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.broker");
+    private final LogLines log = new LogLines("io.tailrace.broker").withInfo();
     private final NodeTls tls = NodeTls.of("a secret of the test", NodeTls.Mode.REQUIRED);
     private final OlderNodes older = new OlderNodes(tls, List.of());
 
-    @BeforeEach
-    void listen() {
-        logger.setLevel(Level.INFO);
-        log.start();
-        logger.addAppender(log);
-    }
-
     @AfterEach
     void stopListening() {
-        logger.detachAppender(log);
-        logger.setLevel(null);
+        log.close();
     }
 
     private HazelcastInstance member(int node, int port, List<String> members, Queue<Integer> lost) {
@@ -99,9 +85,8 @@ class StrangersTest {
                 assertHungUp(stranger);
             }
 
-            await().atMost(TIMEOUT_S, TimeUnit.SECONDS).untilAsserted(() -> assertThat(strangers)
-                    .allSatisfy(stranger -> assertThat(List.copyOf(log.list).stream()
-                                    .map(ILoggingEvent::getFormattedMessage)
+            await().atMost(TIMEOUT_S, TimeUnit.SECONDS)
+                    .untilAsserted(() -> assertThat(strangers).allSatisfy(stranger -> assertThat(log.messages().stream()
                                     .filter(line -> line.startsWith("refused ")
                                             && line.contains(":" + stranger.getLocalPort() + " at ")))
                             .hasSize(1)));

@@ -5,9 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.core.LifecycleEvent.LifecycleState;
@@ -24,6 +21,7 @@ import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.LogLines;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
@@ -52,13 +50,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** Buses of several nodes in one process, with a real Hazelcast between them. */
 @Tag("cluster")
@@ -170,18 +166,13 @@ class DirectMembershipTest {
                                 .setThreadingModel(ThreadingModel.WORKER)
                                 .setWorkerPoolName("ends-soon")));
         done(one.vertx().undeploy(worker));
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        Logger sockets = (Logger) LoggerFactory.getLogger("io.netty");
-        sockets.addAppender(lines);
-        try {
+        LogLines lines = new LogLines("io.netty");
+        try (lines) {
             nodes.remove(two);
             done(two.vertx().close());
             allKnowAll();
-        } finally {
-            sockets.detachAppender(lines);
         }
-        assertThat(lines.list).isEmpty();
+        assertThat(lines.messages()).isEmpty();
     }
 
     @Test
@@ -348,12 +339,7 @@ class DirectMembershipTest {
         Node one = start(1);
         listen(start(2), "as before");
         allKnowAll();
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        List<Logger> doors = Stream.of("io.tailrace.broker.trust", "io.tailrace.broker.membership")
-                .map(name -> (Logger) LoggerFactory.getLogger(name))
-                .toList();
-        doors.forEach(door -> door.addAppender(lines));
+        LogLines lines = new LogLines("io.tailrace.broker.trust", "io.tailrace.broker.membership");
         byte[] ofAMember = "HZC".getBytes(StandardCharsets.US_ASCII);
         byte[] ofTheBus = Buffer.buffer().appendInt(1).appendByte((byte) 1).getBytes();
         int membershipPort = one.address().membershipPort();
@@ -365,14 +351,12 @@ class DirectMembershipTest {
             for (int port : List.of(membershipPort, busPort)) {
                 assertRefusedWithoutCertificate(port);
             }
-            await().atMost(Duration.ofSeconds(60)).until(() -> lines.list.size() >= 5);
+            await().atMost(Duration.ofSeconds(60)).until(() -> lines.messages().size() >= 5);
         } finally {
-            doors.forEach(door -> door.detachAppender(lines));
+            lines.close();
         }
-        assertThat(lines.list)
-                .hasSize(5)
-                .extracting(ILoggingEvent::getFormattedMessage)
-                .allSatisfy(line -> assertThat(line).startsWith("refused /127.0.0.1:"));
+        assertThat(lines.messages()).hasSize(5).allSatisfy(line -> assertThat(line)
+                .startsWith("refused /127.0.0.1:"));
         assertThat(one.membership().getNodes()).hasSize(2);
         assertThat(done(ask(one, 2))).isEqualTo("as before");
     }

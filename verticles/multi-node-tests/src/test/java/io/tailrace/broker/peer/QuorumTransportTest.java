@@ -4,14 +4,11 @@ package io.tailrace.broker.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.quorum.PeerTransport;
 import io.tailrace.broker.quorum.PeerTransport.Kind;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.LogLines;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -31,7 +28,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** How a voter notices that others are unreachable. */
 @Tag("cluster")
@@ -79,24 +75,16 @@ class QuorumTransportTest {
     /** One that is started anew at another address is not found until its name leads there. */
     @Test
     void namesANodeThatDoesNotAnswerOnce() throws Exception {
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        Logger logger = (Logger) LoggerFactory.getLogger(QuorumTransport.class);
-        logger.setLevel(Level.INFO);
-        logger.addAppender(lines);
-        try {
+        try (LogLines lines = new LogLines(QuorumTransport.class.getName()).withInfo()) {
             String address = "127.0.0.1:" + FreePorts.one();
             QuorumTransport transport = transport();
             for (int i = 0; i < 12; i++) {
                 assertThatThrownBy(() -> transport.call(7, address, Kind.APPEND_ENTRIES, new byte[1]))
                         .isInstanceOf(IOException.class);
             }
-            assertThat(lines.list)
+            assertThat(lines.events())
                     .singleElement()
                     .hasToString("[INFO] node 7 does not answer at " + address + ": the connection is refused");
-        } finally {
-            logger.setLevel(null);
-            logger.detachAppender(lines);
         }
     }
 
