@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.protocol.record;
 
+import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.record.TimestampType;
@@ -70,6 +71,11 @@ public final class RecordView {
     /** Returns the length of the key, or -1 if the record has none. */
     public int keyLength() {
         return keyLength;
+    }
+
+    /** Returns the key, which shares the batch's bytes; null if the record has none. */
+    public @Nullable ByteBuffer key() {
+        return keyLength < 0 ? null : buffer.slice(cursor, keyLength);
     }
 
     /** Parses the current record, which then shares the batch's bytes. */

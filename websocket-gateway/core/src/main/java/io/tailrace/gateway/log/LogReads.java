@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.gateway.wire.Excerpt;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
@@ -194,26 +195,18 @@ public final class LogReads {
             PartitionKey partition, Backlog.Group group, Read.Result result) {
         List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
         Supplier<ByteBuffer> copy = copyOnce(result.records());
+        Position from = group.first().from();
         return RegistryLag.retrying(() -> workers.executeBlocking(
-                        () -> {
-                            ByteBuffer batches = copy.get();
-                            return group.latestPerKey()
-                                    ? conflate(partition, group.first(), aborted, batches)
-                                    : BacklogDecoder.decode(
-                                            partition,
-                                            group.readers(),
-                                            group.first().from(),
-                                            aborted,
-                                            batches);
-                        },
-                        false))
+                        () -> decode(partition, group, List.of(new Excerpt(from, aborted, copy.get()))), false))
                 .map(pass -> outcomes(group, pass, result.lastStableOffset()));
     }
 
-    private static BacklogDecoder.Pass conflate(
-            PartitionKey partition, Reader reader, List<Read.AbortedTransaction> aborted, ByteBuffer batches) {
-        List<Chunk<Buffer>> chunks =
-                new ConflatingDecoder(partition, reader.view(), reader.from(), reader.grant(), aborted).decode(batches);
+    private static BacklogDecoder.Pass decode(PartitionKey partition, Backlog.Group group, List<Excerpt> excerpts) {
+        Reader reader = group.first();
+        if (!group.latestPerKey()) {
+            return BacklogDecoder.decode(partition, group.readers(), reader.from(), excerpts);
+        }
+        List<Chunk<Buffer>> chunks = new ConflatingDecoder(partition, reader.view(), reader.from(), reader.grant()).decode(excerpts);
         return chunks.isEmpty()
                 ? new BacklogDecoder.Pass(reader.from(), Map.of())
                 : new BacklogDecoder.Pass(chunks.get(0).next(), Map.of(reader, chunks.get(0)));

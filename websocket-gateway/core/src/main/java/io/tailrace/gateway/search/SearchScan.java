@@ -103,9 +103,9 @@ public final class SearchScan {
             List<Match> matches, Position next, long records, long bytes, long foundBytes, long firstMs, long lastMs) {}
 
     public Seen run(Part part, List<AbortedTransaction> aborted, ByteBuffer batches) {
-        BatchScan scan = new BatchScan(part.from(), aborted);
+        BatchScan scan = new BatchScan(part.from());
         Tally tally = new Tally(part);
-        scan.run(batches, tally);
+        scan.run(aborted, batches, tally);
         return new Seen(
                 tally.matches,
                 scan.position(),

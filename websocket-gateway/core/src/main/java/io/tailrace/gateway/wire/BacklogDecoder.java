@@ -2,7 +2,6 @@
 package io.tailrace.gateway.wire;
 
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Position;
@@ -10,7 +9,6 @@ import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,9 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The size of the output is limited, so decoding may stop before the end of the batches.
  *
- * <p>Only the first reader's position was checked against the log. Another position is accepted if the log has the
- * reader's leader epoch at that offset, since an epoch has only one history. A reader that fails this check gets
- * nothing here and needs a read of its own.
+ * <p>Only one position was checked against the log. A reader whose position no excerpt {@linkplain Excerpt#holds holds}
+ * gets nothing here, and needs a read of its own.
  */
 public final class BacklogDecoder {
 
@@ -43,17 +40,13 @@ public final class BacklogDecoder {
     private static final Buffer NOTHING = Buffer.buffer(0);
 
     private final PartitionKey partition;
-    private final Position from;
     private final BatchScan scan;
     private final List<Sink> sinks = new ArrayList<>();
     private final KeyIndex<List<Sink>> byKey = new KeyIndex<>();
     private final List<Sink> others = new ArrayList<>();
     private final Map<Encoding, ChunkWriter> encoded = new EnumMap<>(Encoding.class);
 
-    /** The number of readers whose start offset the scan has reached. */
-    private int reached;
-
-    /** The number of readers whose start offset the scan has reached, and whose chunk is not full yet. */
+    /** The number of readers whose chunk is not full yet. */
     private int open;
 
     private long bytes;
@@ -68,7 +61,6 @@ public final class BacklogDecoder {
     private static final class Sink {
         private final Reader reader;
         private @Nullable ChunkWriter writer;
-        private boolean trusted;
 
         /** The position at which this reader's chunk became full, if that was before the end of the scan. */
         private @Nullable Position stop;
@@ -82,20 +74,9 @@ public final class BacklogDecoder {
         }
     }
 
-    /**
-     * Prepares the decoding of one read of the log.
-     *
-     * @param readers the readers; none is at an offset before {@code from}, and those at that offset have its leader
-     *     epoch or none
-     * @param from where the log was read: the first reader's position
-     */
-    BacklogDecoder(
-            PartitionKey partition, Collection<Reader> readers, Position from, List<AbortedTransaction> aborted) {
+    private BacklogDecoder(PartitionKey partition, Position from) {
         this.partition = partition;
-        this.from = from;
-        this.scan = new BatchScan(from, aborted);
-        readers.forEach(reader -> sinks.add(new Sink(reader)));
-        sinks.sort(Comparator.comparingLong(Sink::offset));
+        this.scan = new BatchScan(from);
     }
 
     /**
@@ -111,27 +92,43 @@ public final class BacklogDecoder {
      * Returns a chunk for each reader: of decoded records, or of slices of the stored batches if the readers want
      * those. The two kinds of readers must not be mixed in one call.
      *
-     * @param readers as in {@link #BacklogDecoder}
+     * @param from the first reader's position; no other reader is before it
+     * @param excerpts the first holds {@code from}, and each further one the end of the previous. Readers of stored batches
+     *     take only one
      */
-    public static Pass decode(
-            PartitionKey partition,
-            Collection<Reader> readers,
-            Position from,
-            List<AbortedTransaction> aborted,
-            ByteBuffer batches) {
-        return readers.iterator().next().view.showsBatches()
-                ? StoredBatches.forAll(partition, readers, from, aborted, batches)
-                : new BacklogDecoder(partition, readers, from, aborted).decode(batches);
+    public static Pass decode(PartitionKey partition, Collection<Reader> readers, Position from, List<Excerpt> excerpts) {
+        if (readers.iterator().next().view.showsBatches()) {
+            return StoredBatches.forAll(partition, readers, excerpts.getFirst());
+        }
+        BacklogDecoder decoder = new BacklogDecoder(partition, from);
+        for (Reader reader : readers) {
+            if (excerpts.stream().anyMatch(excerpt -> excerpt.holds(reader.from))) {
+                decoder.add(new Sink(reader));
+            }
+        }
+        return decoder.decode(excerpts);
     }
 
-    Pass decode(ByteBuffer batches) {
-        scan.run(batches, this::take);
+    private void add(Sink sink) {
+        sinks.add(sink);
+        open++;
+        List<KeyIndex.Entry> entries = KeyIndex.entries(sink.reader.view.filter());
+        if (entries.isEmpty()) {
+            others.add(sink);
+        }
+        entries.forEach(entry -> byKey.computeIfAbsent(entry, it -> new ArrayList<>(1)).add(sink));
+    }
+
+    private Pass decode(List<Excerpt> excerpts) {
+        if (others.isEmpty()) {
+            scan.restrictTo(byKey);
+        }
+        scan.run(excerpts, this::take);
         Position end = scan.position();
-        reach(end, end.offset() - 1);
         Map<Reader, Chunk<Buffer>> chunks = new LinkedHashMap<>();
         for (Sink sink : sinks) {
             Position next = sink.stop == null ? end : sink.stop;
-            if (sink.trusted && next.offset() > sink.offset()) {
+            if (next.offset() > sink.offset()) {
                 chunks.put(sink.reader, chunk(sink, next));
             }
         }
@@ -143,8 +140,7 @@ public final class BacklogDecoder {
     }
 
     private boolean take(Record record) {
-        reach(scan.position(), record.offset());
-        if (bytes >= PASS_BYTES || (open == 0 && reached == sinks.size())) {
+        if (bytes >= PASS_BYTES || open == 0) {
             return false;
         }
         long size = ChunkWriter.payload(record);
@@ -168,32 +164,8 @@ public final class BacklogDecoder {
         }
     }
 
-    /**
-     * Starts offering records to the readers whose start is at or before this offset, if their leader epoch matches the
-     * log's.
-     *
-     * @param at the position of the scan
-     */
-    private void reach(Position at, long offset) {
-        while (reached < sinks.size() && sinks.get(reached).offset() <= offset) {
-            Sink sink = sinks.get(reached++);
-            int epoch = sink.reader.from.leaderEpoch();
-            // The read has checked its own start. The scan may be in the next epoch by now, after hidden batches.
-            sink.trusted = sink.offset() == from.offset() || epoch == Position.NO_EPOCH || epoch == at.leaderEpoch();
-            if (sink.trusted) {
-                open++;
-                List<KeyIndex.Entry> entries = KeyIndex.entries(sink.reader.view.filter());
-                if (entries.isEmpty()) {
-                    others.add(sink);
-                }
-                entries.forEach(entry ->
-                        byKey.computeIfAbsent(entry, it -> new ArrayList<>(1)).add(sink));
-            }
-        }
-    }
-
     private void offer(Sink sink, Record record, long size) {
-        if (sink.stop != null || !sink.reader.view.shows(record)) {
+        if (sink.stop != null || record.offset() < sink.offset() || !sink.reader.view.shows(record)) {
             return;
         }
         ChunkWriter writer = sink.writer;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import org.jspecify.annotations.Nullable;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.protocol.record.RecordBatchView;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * transaction markers and aborted records.
  *
  * <p>It decompresses record by record, so a small batch that expands to gigabytes costs only as much as is read. An
- * instance scans one read of the log, on a worker thread.
+ * instance scans consecutive reads of the log, on a worker thread.
  */
 public final class BatchScan {
 
@@ -36,20 +37,25 @@ public final class BatchScan {
 
     private final BufferSupplier buffers = BufferSupplier.create();
     private final FramedRecord.Wrapper frames = new FramedRecord.Wrapper();
-    private final Committed committed;
-    private Position position;
+
+    /** The position, as numbers, because it moves with each record that the scan skips. */
+    private long offset;
+
+    private int epoch;
+
+    /** The keys whose records the visitor needs; null for all records. */
+    private @Nullable KeyIndex<?> keys;
 
     /** The next offset that the visitor needs. */
     private long wanted;
 
-    /**
-     * Creates a scan that starts at the given position.
-     *
-     * @param aborted the aborted transactions that the read of the log returned
-     */
-    public BatchScan(Position from, List<AbortedTransaction> aborted) {
-        this.position = from;
-        this.committed = new Committed(aborted);
+    public BatchScan(Position from) {
+        moveTo(from.offset(), from.leaderEpoch());
+    }
+
+    /** Makes the scan skip the records of all other keys. Those of uncompressed batches are then not even parsed. */
+    void restrictTo(KeyIndex<?> needed) {
+        keys = needed;
     }
 
     /** Receives records in offset order. */
@@ -75,30 +81,43 @@ public final class BatchScan {
      * that were skipped since.
      */
     public Position position() {
-        return position;
+        return new Position(offset, epoch);
+    }
+
+    /** Passes the committed records of consecutive excerpts to the visitor, until it stops the scan. */
+    void run(List<Excerpt> excerpts, Visitor visitor) {
+        for (Excerpt excerpt : excerpts) {
+            if (!run(excerpt.aborted(), excerpt.batches(), visitor)) {
+                return;
+            }
+        }
     }
 
     /**
      * Passes the committed records of the batches to the visitor. Returns false if the visitor stopped the scan before
      * the end.
+     *
+     * @param aborted the aborted transactions that the read of these batches returned
      */
-    public boolean run(ByteBuffer batches, Visitor visitor) {
+    public boolean run(List<AbortedTransaction> aborted, ByteBuffer batches, Visitor visitor) {
+        Committed committed = new Committed(aborted);
         RecordBatchView view = new RecordBatchView().over(batches);
         for (RecordBatch batch : MemoryRecords.readableRecords(batches).batches()) {
             view.next();
-            if (batch.lastOffset() < position.offset()) {
+            boolean isHidden = committed.hides(batch); // also before the position, where a marker may end a transaction
+            if (batch.lastOffset() < offset) {
                 continue;
             }
-            if (!committed.hides(batch) && !run(batch, view, visitor)) {
+            if (!isHidden && !run(batch, view, visitor)) {
                 return false;
             }
-            position = new Position(batch.nextOffset(), batch.partitionLeaderEpoch());
+            moveTo(batch.nextOffset(), batch.partitionLeaderEpoch());
         }
         return true;
     }
 
     private boolean run(RecordBatch batch, RecordBatchView view, Visitor visitor) {
-        wanted = visitor.firstWanted(Math.max(position.offset(), batch.baseOffset()));
+        wanted = visitor.firstWanted(Math.max(offset, batch.baseOffset()));
         if (wanted > batch.lastOffset()) {
             return true;
         }
@@ -107,7 +126,7 @@ public final class BatchScan {
         } catch (InvalidRecordException tooLarge) {
             LOG.warn(
                     "HTTP clients do not get the records from offset {} to {}: {}. A larger heap (TAILRACE_HEAP) unpacks larger records",
-                    position.offset(),
+                    offset,
                     batch.lastOffset(),
                     tooLarge.getMessage());
             return true;
@@ -117,8 +136,12 @@ public final class BatchScan {
     private boolean runUncompressed(RecordBatchView batch, Visitor visitor) {
         long last = batch.lastOffset();
         for (RecordView record = new RecordView(batch); wanted <= last && record.next(); ) {
-            if (record.offset() >= wanted && !visit(record.toRecord(), batch.partitionLeaderEpoch(), visitor)) {
-                return false;
+            if (record.offset() >= wanted) {
+                boolean isNeeded = keys == null || keys.covers(record.key());
+                if (isNeeded && !visitor.visit(frames.wrap(record.toRecord()))) {
+                    return false;
+                }
+                pass(record.offset(), batch, visitor);
             }
         }
         return true;
@@ -130,20 +153,25 @@ public final class BatchScan {
         try (CloseableIterator<Record> records = batch.streamingIterator(buffers, MAX_RECORD_BYTES)) {
             while (wanted <= last && records.hasNext()) {
                 Record record = records.next();
-                if (record.offset() >= wanted && !visit(record, batch.partitionLeaderEpoch(), visitor)) {
-                    return false;
+                if (record.offset() >= wanted) {
+                    boolean isNeeded = keys == null || keys.covers(record.key());
+                    if (isNeeded && !visitor.visit(frames.wrap(record))) {
+                        return false;
+                    }
+                    pass(record.offset(), view, visitor);
                 }
             }
         }
         return true;
     }
 
-    private boolean visit(Record record, int epoch, Visitor visitor) {
-        if (!visitor.visit(frames.wrap(record))) {
-            return false;
-        }
-        position = new Position(record.offset() + 1, epoch);
-        wanted = visitor.firstWanted(position.offset());
-        return true;
+    private void pass(long recordOffset, RecordBatchView batch, Visitor visitor) {
+        moveTo(recordOffset + 1, batch.partitionLeaderEpoch());
+        wanted = visitor.firstWanted(offset);
+    }
+
+    private void moveTo(long nextOffset, int lastEpoch) {
+        offset = nextOffset;
+        epoch = lastEpoch;
     }
 }

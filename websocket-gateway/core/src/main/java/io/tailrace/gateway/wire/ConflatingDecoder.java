@@ -2,7 +2,6 @@
 package io.tailrace.gateway.wire;
 
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.decoding.Decoded;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
@@ -38,23 +37,26 @@ public final class ConflatingDecoder {
      *
      * @param from the reader's position
      * @param grant the chunk's size limit; a larger first record is still included
-     * @param aborted the aborted transactions that the read returned
      */
-    public ConflatingDecoder(
-            PartitionKey partition, View view, Position from, Credit.Grant grant, List<AbortedTransaction> aborted) {
+    public ConflatingDecoder(PartitionKey partition, View view, Position from, Credit.Grant grant) {
         this.view = view;
         this.grant = grant;
         this.start = from;
-        this.scan = new BatchScan(from, aborted);
+        this.scan = new BatchScan(from);
         this.writer = new ChunkWriter(partition, view, from);
+        KeyIndex<View> keys = new KeyIndex<>();
+        KeyIndex.entries(view.filter()).forEach(entry -> keys.computeIfAbsent(entry, key -> view));
+        if (!keys.isEmpty()) {
+            scan.restrictTo(keys);
+        }
     }
 
     /**
-     * Returns one chunk with the last record of each key, or an empty list if the batches do not advance the reader's
+     * Returns one chunk with the last record of each key, or an empty list if the excerpts do not advance the reader's
      * position.
      */
-    public List<Chunk<Buffer>> decode(ByteBuffer batches) {
-        scan.run(batches, this::take);
+    public List<Chunk<Buffer>> decode(List<Excerpt> excerpts) {
+        scan.run(excerpts, this::take);
         if (scan.position().offset() == start.offset()) {
             return List.of();
         }

@@ -144,6 +144,13 @@ public final class Interests {
         return !others.isEmpty() || !byKey.isEmpty();
     }
 
+    /** Makes a scan skip the records that no view can match by their keys. */
+    void restrict(BatchScan scan) {
+        if (others.isEmpty()) {
+            scan.restrictTo(byKey);
+        }
+    }
+
     void forEach(Record record, Consumer<View> shown) {
         if (!others.isEmpty()) {
             others.values().forEach(interest -> interest.show(record, shown));

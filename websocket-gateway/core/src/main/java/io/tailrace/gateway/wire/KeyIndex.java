@@ -86,6 +86,19 @@ final class KeyIndex<T> {
         }
     }
 
+    /** Returns true if this key, or a prefix of it, has a value. */
+    boolean covers(@Nullable ByteBuffer key) {
+        if (key == null) {
+            return false;
+        }
+        for (int length : lengths) {
+            if (of(key, length) != null) {
+                return true;
+            }
+        }
+        return of(key) != null;
+    }
+
     /** Returns the value for this exact key. */
     @Nullable
     T of(ByteBuffer key) {

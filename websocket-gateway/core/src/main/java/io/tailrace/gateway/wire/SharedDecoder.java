@@ -63,7 +63,7 @@ public final class SharedDecoder {
         this.from = from;
         this.chunk = chunk;
         this.aborted = aborted;
-        this.scan = new BatchScan(from, aborted);
+        this.scan = new BatchScan(from);
     }
 
     /**
@@ -121,7 +121,8 @@ public final class SharedDecoder {
             StoredBatches stored = new StoredBatches(partition, batches, from, aborted, Long.MAX_VALUE);
             return new Pass(stored.end(), forward(stored), left);
         }
-        scan.run(batches, this::take);
+        interests.restrict(scan);
+        scan.run(aborted, batches, this::take);
         Position next = scan.position();
         Map<View, List<Chunk<Buffer>>> chunks = LinkedHashMap.newLinkedHashMap(outputs.size() + 1);
         outputs.forEach((view, output) -> chunks.put(view, output.end(left.getOrDefault(view, next))));

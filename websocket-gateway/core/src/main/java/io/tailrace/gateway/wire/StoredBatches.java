@@ -83,23 +83,13 @@ final class StoredBatches {
     }
 
     /**
-     * Returns a slice for each lagging reader, at any position in the batches. As in {@link BacklogDecoder}, only the
-     * first reader's position was checked against the log. A reader with another epoch than the log has at its offset
-     * gets nothing.
-     *
-     * @param readers the readers; none is at an offset before {@code from}, and those at that offset have its leader
-     *     epoch or none
+     * Returns a slice for each lagging reader whose position the excerpt holds.
      */
-    static BacklogDecoder.Pass forAll(
-            PartitionKey partition,
-            Collection<Reader> readers,
-            Position from,
-            List<AbortedTransaction> aborted,
-            ByteBuffer bytes) {
-        StoredBatches stored = new StoredBatches(partition, bytes, from, aborted, Long.MAX_VALUE);
+    static BacklogDecoder.Pass forAll(PartitionKey partition, Collection<Reader> readers, Excerpt excerpt) {
+        StoredBatches stored = new StoredBatches(partition, excerpt.batches(), excerpt.from(), excerpt.aborted(), Long.MAX_VALUE);
         Map<Reader, Chunk<Buffer>> chunks = new LinkedHashMap<>();
         for (Reader reader : readers) {
-            if (reader.from().offset() < stored.end().offset() && stored.confirms(reader.from())) {
+            if (excerpt.holds(reader.from())) {
                 chunks.put(reader, stored.take(reader.from(), reader.grant()));
             }
         }
@@ -109,22 +99,6 @@ final class StoredBatches {
     /** Returns the position after the last batch, or the start of the read if there is none. */
     Position end() {
         return batches.isEmpty() ? from : batches.get(batches.size() - 1).next;
-    }
-
-    /**
-     * Whether the record before this position has the leader epoch that the position names. If not, the reader may have
-     * read from a log that was truncated since.
-     */
-    private boolean confirms(Position at) {
-        if (at.leaderEpoch() == Position.NO_EPOCH || at.offset() == from.offset()) {
-            return true;
-        }
-        int index = indexOf(at.offset());
-        if (batches.get(index).baseOffset < at.offset()) {
-            return batches.get(index).next.leaderEpoch() == at.leaderEpoch();
-        }
-        Position before = index == 0 ? from : batches.get(index - 1).next;
-        return before.leaderEpoch() == at.leaderEpoch();
     }
 
     /** Returns the index of the first batch that ends at or after this offset. */

@@ -3,6 +3,7 @@ package io.tailrace.gateway.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collection;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Chunk;
@@ -135,7 +136,7 @@ final class BacklogDecoderTest {
         }
 
         BacklogDecoder.Pass pass =
-                new BacklogDecoder(PARTITION, readers, Position.at(5), List.of()).decode(batches.buffer());
+                decodeTogether(readers, Position.at(5), List.of(), batches.buffer());
 
         assertThat(pass.next().offset()).isEqualTo(405);
         assertThat(pass.chunks().keySet()).isEqualTo(readers);
@@ -152,9 +153,7 @@ final class BacklogDecoderTest {
         Reader atTheEnd = new Reader(View.all(Encoding.JSON_FRAME), Position.at(5), PLENTY);
         Reader behind = new Reader(View.all(Encoding.JSON_FRAME), Position.at(6), PLENTY);
 
-        BacklogDecoder.Pass pass = new BacklogDecoder(
-                        PARTITION, List.of(behind, first, atTheEnd), Position.at(0), List.of())
-                .decode(batch(0, simple(5)).buffer());
+        BacklogDecoder.Pass pass = decodeTogether(List.of(behind, first, atTheEnd), Position.at(0), List.of(), batch(0, simple(5)).buffer());
 
         assertThat(pass.chunks()).containsOnlyKeys(first);
     }
@@ -167,9 +166,7 @@ final class BacklogDecoderTest {
         Reader other = new Reader(View.all(Encoding.JSON_FRAME), new Position(2, 6), PLENTY);
         Reader unsure = new Reader(View.all(Encoding.JSON_FRAME), Position.at(3), PLENTY);
 
-        BacklogDecoder.Pass pass = new BacklogDecoder(
-                        PARTITION, List.of(first, same, other, unsure), first.from(), List.of())
-                .decode(batches.buffer());
+        BacklogDecoder.Pass pass = decodeTogether(List.of(first, same, other, unsure), first.from(), List.of(), batches.buffer());
 
         assertThat(pass.chunks()).containsOnlyKeys(first, same, unsure);
         assertThat(offsets(pass.chunks().get(same))).containsExactly(2L, 3L, 4L);
@@ -186,8 +183,7 @@ final class BacklogDecoderTest {
                 .flip();
         Reader first = new Reader(View.all(Encoding.JSON_FRAME), new Position(5, 1), PLENTY);
 
-        BacklogDecoder.Pass pass = BacklogDecoder.decode(
-                PARTITION, List.of(first), first.from(), List.of(new AbortedTransaction(42, 5)), log);
+        BacklogDecoder.Pass pass = decodeTogether(List.of(first), first.from(), List.of(new AbortedTransaction(42, 5)), log);
 
         assertThat(pass.chunks()).containsOnlyKeys(first);
         assertThat(offsets(pass.chunks().get(first))).containsExactly(6L, 7L);
@@ -204,10 +200,14 @@ final class BacklogDecoderTest {
         MemoryRecords batches = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(0, key, new byte[0]));
 
         BacklogDecoder.Pass pass =
-                new BacklogDecoder(PARTITION, readers, Position.at(0), List.of()).decode(batches.buffer());
+                decodeTogether(readers, Position.at(0), List.of(), batches.buffer());
 
         assertThat(pass.next().offset()).isEqualTo(1);
         assertThat(pass.chunks()).hasSizeBetween(7, 9);
+    }
+
+    private static BacklogDecoder.Pass decodeTogether(Collection<Reader> readers, Position from, List<AbortedTransaction> aborted, ByteBuffer batches) {
+        return BacklogDecoder.decode(PARTITION, readers, from, List.of(new Excerpt(from, aborted, batches)));
     }
 
     private static View view(String filter) {

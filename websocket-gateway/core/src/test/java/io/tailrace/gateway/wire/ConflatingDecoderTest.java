@@ -83,8 +83,8 @@ final class ConflatingDecoderTest {
     }
 
     private static List<Chunk<Buffer>> decode(MemoryRecords batch, long from, Credit.Grant grant) {
-        return new ConflatingDecoder(PARTITION, View.all(Encoding.JSON_FRAME), Position.at(from), grant, List.of())
-                .decode(batch.buffer());
+        return new ConflatingDecoder(PARTITION, View.all(Encoding.JSON_FRAME), Position.at(from), grant)
+                .decode(List.of(new Excerpt(Position.at(from), List.of(), batch.buffer())));
     }
 
     private static JsonArray records(Chunk<Buffer> chunk) {

@@ -195,7 +195,7 @@ final class StoredBatchesTest {
         Reader reader = new Reader(View.STORED, Position.at(5), PLENTY);
 
         BacklogDecoder.Pass pass =
-                BacklogDecoder.decode(PARTITION, List.of(reader), reader.from(), List.of(), batch(0, 7, 5));
+                decodeTogether(List.of(reader), reader.from(), List.of(), batch(0, 7, 5));
 
         assertThat(pass.next()).isEqualTo(Position.at(5));
         assertThat(pass.chunks()).isEmpty();
@@ -213,9 +213,7 @@ final class StoredBatchesTest {
         Reader unsure = new Reader(View.STORED, Position.at(16), PLENTY);
         Reader behind = new Reader(View.STORED, Position.at(17), PLENTY);
 
-        BacklogDecoder.Pass pass = BacklogDecoder.decode(
-                PARTITION,
-                List.of(behind, first, inside, atABorder, inAHole, ofAnotherLog, likewise, unsure),
+        BacklogDecoder.Pass pass = decodeTogether(List.of(behind, first, inside, atABorder, inAHole, ofAnotherLog, likewise, unsure),
                 first.from(),
                 List.of(),
                 log);
@@ -331,10 +329,14 @@ final class StoredBatchesTest {
         return alone(log, from, grant, List.of());
     }
 
+    private static BacklogDecoder.Pass decodeTogether(List<Reader> readers, Position from, List<AbortedTransaction> aborted, ByteBuffer log) {
+        return BacklogDecoder.decode(PARTITION, readers, from, List.of(new Excerpt(from, aborted, log)));
+    }
+
     private static Chunk<Buffer> alone(
             ByteBuffer log, Position from, Credit.Grant grant, List<AbortedTransaction> aborted) {
         Reader reader = new Reader(View.STORED, from, grant);
-        return BacklogDecoder.decode(PARTITION, List.of(reader), from, aborted, log)
+        return decodeTogether(List.of(reader), from, aborted, log)
                 .chunks()
                 .get(reader);
     }
