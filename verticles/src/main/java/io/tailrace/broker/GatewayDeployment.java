@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import java.util.function.Function;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.log.LogConfig;
+import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.config.BrokerConfig;
@@ -130,8 +134,9 @@ final class GatewayDeployment {
         Visitor node = new Visitor(NodeApis.NODE, "", door.access());
         Revocations revocations = new Revocations(vertx, peers.logs(), metadata, peers.apis(), node);
         LogShards logs = new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry()));
+        Function<TopicImage, LogConfig> configs = topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
         DurableStreams streams = startStreams(
-                logs, peers.properties(), metadata, keys, telling.gateway().durableStreams());
+                logs, configs, metadata, keys, telling.gateway().durableStreams());
         followers.set(new Followers(keys, revocations, streams));
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
@@ -148,6 +153,7 @@ final class GatewayDeployment {
                 node,
                 GatewayVerticle.sessions(),
                 new TailReaders(config.node().shards()),
+                new RecentReads(configs),
                 keys,
                 streams,
                 users,
@@ -179,7 +185,7 @@ final class GatewayDeployment {
 
     /** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */
     private DurableStreams startStreams(
-            LogShards logs, NodeProperties properties, MetadataView metadata, KeyIndexes keys, StreamMeters meters) {
+            LogShards logs, Function<TopicImage, LogConfig> configs, MetadataView metadata, KeyIndexes keys, StreamMeters meters) {
         int nodeId = config.node().id();
         StreamCalls calls = new StreamCalls(vertx, nodeId, metadata);
         DurableStreams streams = new DurableStreams(
@@ -194,7 +200,7 @@ final class GatewayDeployment {
                         config.explicit().containsKey("num.partitions")
                                 ? config.topics().partitions()
                                 : DurableStreams.DEFAULT_PARTITIONS,
-                        topic -> TopicConfigs.logConfig(properties.layers(metadata.image()), topic.configs()),
+                        configs,
                         meters::replied));
         meters.watch(streams::waitingReads, streams::cacheBytes);
         ((VertxInternal) vertx).createEventLoopContext().runOnContext(here -> calls.serve(streams));

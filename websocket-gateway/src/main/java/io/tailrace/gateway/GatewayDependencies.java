@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway;
 
+import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.Visitor;
@@ -40,6 +41,7 @@ public record GatewayDependencies(
         Visitor node,
         PublishSessions sessions,
         TailReaders tails,
+        RecentReads recentReads,
         KeyIndexes keys,
         DurableStreams streams,
         EndUsers users,

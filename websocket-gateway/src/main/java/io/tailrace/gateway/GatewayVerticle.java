@@ -64,7 +64,7 @@ public final class GatewayVerticle extends VerticleBase {
                 WORKERS, Math.max(2, Runtime.getRuntime().availableProcessors())));
         workers = pool;
         Later later = later();
-        LogReads reads = new LogReads(deps.logs(), deps.keys(), deps.metadata(), pool, later);
+        LogReads reads = new LogReads(deps.logs(), deps.keys(), deps.recentReads(), deps.metadata(), pool, later);
         EventLoopServices loop = new EventLoopServices(
                 vertx,
                 reads,

@@ -90,7 +90,13 @@ final class Backlog {
      *     same offset have the same leader epoch or none. Either all want stored batches or none does
      * @param latestPerKey whether earlier records of a key are omitted; the group then has only the first reader
      */
-    record Group(Reader first, Set<Reader> readers, boolean latestPerKey) {}
+    record Group(Reader first, Set<Reader> readers, boolean latestPerKey) {
+
+        /** Returns true if all readers want only some keys, and so probably a small part of the read. */
+        boolean isByKey() {
+            return readers.stream().allMatch(reader -> reader.view().filter().restrictsKey());
+        }
+    }
 
     private record PendingRead(
             Reader reader, boolean latestPerKey, BooleanSupplier wanted, Promise<ReadOutcome<Buffer>> outcome) {}

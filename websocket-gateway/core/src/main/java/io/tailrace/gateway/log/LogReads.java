@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import java.util.concurrent.Callable;
 import io.tailrace.gateway.wire.Excerpt;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
@@ -38,7 +39,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads committed records for the subscribers of one event loop. Those that are behind wait in a {@link Backlog}, and
- * those at the end of a partition share a {@link Tail}.
+ * those at the end of a partition share a {@link Tail}. Subscribers of keys also share the node's {@link RecentReads}.
  *
  * <p>A worker thread copies the bytes from the files, decompresses them and encodes them.
  */
@@ -97,10 +97,13 @@ public final class LogReads {
     private final WorkerExecutor workers;
     private final Backlog backlog;
     private final KeyIndexes keys;
+    private final RecentReads recent;
+    private final Later later;
 
-    /** @param later runs a task on this event loop, after the tasks that are already queued */
-    public LogReads(LogShards logs, KeyIndexes keys, MetadataView metadata, WorkerExecutor workers, Executor later) {
+    public LogReads(LogShards logs, KeyIndexes keys, RecentReads recent, MetadataView metadata, WorkerExecutor workers, Later later) {
         this.keys = keys;
+        this.recent = recent;
+        this.later = later;
         this.logs = logs;
         this.metadata = metadata;
         this.workers = workers;
@@ -153,16 +156,42 @@ public final class LogReads {
     }
 
     private Future<Map<Reader, ReadOutcome<Buffer>>> readTogether(PartitionKey partition, Backlog.Group group) {
-        Reader first = group.first();
-        return ask(partition, first.from(), new ReadGate(1), 0, bytesFor(group))
+        List<Excerpt> kept = group.isByKey() ? recent.from(partition, group.first().from()) : List.of();
+        return kept.isEmpty() ? readAnew(partition, group) : readAfter(partition, group, kept);
+    }
+
+    private Future<Map<Reader, ReadOutcome<Buffer>>> readAnew(PartitionKey partition, Backlog.Group group) {
+        Position from = group.first().from();
+        return ask(partition, from, bytesFor(group))
                 .compose(result -> {
                     ReadOutcome<Buffer> none = withoutRecords(partition, result);
                     return none == null
-                            ? decodeTogether(partition, group, result)
+                            ? decodeTogether(partition, group, List.of(), result)
                             : Future.succeededFuture(atItsPlace(group, none));
                 })
-                .onFailure(failure -> reportDamage(logs, partition, first.from(), failure))
+                .onFailure(failure -> reportDamage(logs, partition, from, failure))
                 .otherwise(failure -> atItsPlace(group, unavailable(partition, failure)));
+    }
+
+    /**
+     * Serves a group from kept excerpts, and from a read that continues them. If the log accepts the position at their
+     * end, it still has the history that leads there. In all other cases the group reads anew, and so gets the errors
+     * and gaps of its own position.
+     */
+    private Future<Map<Reader, ReadOutcome<Buffer>>> readAfter(PartitionKey partition, Backlog.Group group, List<Excerpt> kept) {
+        Position end = kept.getLast().end();
+        return ask(partition, end, SHARED_BYTES)
+                .compose(result -> {
+                    if (result.error() == Errors.NONE
+                            && result.diverging() == null
+                            && result.logStartOffset() <= group.first().from().offset()
+                            && result.lastStableOffset() >= end.offset()) {
+                        return decodeTogether(partition, group, kept, result);
+                    }
+                    result.records().release();
+                    return Future.failedFuture("the log does not confirm the kept excerpts");
+                })
+                .recover(unconfirmed -> readAnew(partition, group));
     }
 
     /**
@@ -190,15 +219,28 @@ public final class LogReads {
         return outcomes;
     }
 
-    /** Decodes a read's records for all its subscribers on a worker thread, and releases the records in any case. */
+    /**
+     * Decodes the kept excerpts and the read that follows them for all subscribers, on a worker thread. Releases the
+     * read's records in any case.
+     */
     private Future<Map<Reader, ReadOutcome<Buffer>>> decodeTogether(
-            PartitionKey partition, Backlog.Group group, Read.Result result) {
+            PartitionKey partition, Backlog.Group group, List<Excerpt> kept, Read.Result result) {
         List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
         Supplier<ByteBuffer> copy = copyOnce(result.records());
-        Position from = group.first().from();
-        return RegistryLag.retrying(() -> workers.executeBlocking(
-                        () -> decode(partition, group, List.of(new Excerpt(from, aborted, copy.get()))), false))
-                .map(pass -> outcomes(group, pass, result.lastStableOffset()));
+        Position from = kept.isEmpty() ? group.first().from() : kept.getLast().end();
+        record Decoded(Excerpt read, BacklogDecoder.Pass pass) {}
+        Callable<Decoded> work = () -> {
+            Excerpt read = new Excerpt(from, aborted, copy.get());
+            List<Excerpt> excerpts = new ArrayList<>(kept);
+            excerpts.add(read);
+            return new Decoded(read, decode(partition, group, excerpts));
+        };
+        return RegistryLag.retrying(() -> workers.executeBlocking(work, false)).map(decoded -> {
+            if (group.isByKey()) {
+                metadata.image().topic(partition.topicId()).ifPresent(topic -> recent.offer(topic, partition, decoded.read, later));
+            }
+            return outcomes(group, decoded.pass, result.lastStableOffset());
+        });
     }
 
     private static BacklogDecoder.Pass decode(PartitionKey partition, Backlog.Group group, List<Excerpt> excerpts) {
@@ -225,9 +267,8 @@ public final class LogReads {
         return outcomes;
     }
 
-    private Future<Read.Result> ask(
-            PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
-        return askNearby(logs, partition, position, gate, deadlineMs, maxBytes);
+    private Future<Read.Result> ask(PartitionKey partition, Position position, int maxBytes) {
+        return askNearby(logs, partition, position, new ReadGate(1), 0, maxBytes);
     }
 
     /** Like {@link #ask}, but with follower reads the nearest in-sync replica supplies the records. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import java.util.Set;
+import java.util.Objects;
+import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
@@ -46,6 +49,9 @@ public final class BatchScan {
     /** The keys whose records the visitor needs; null for all records. */
     private @Nullable KeyIndex<?> keys;
 
+    /** The offsets of the current excerpt that may have those keys; null if they are not known. */
+    private @Nullable NavigableSet<Long> candidates;
+
     /** The next offset that the visitor needs. */
     private long wanted;
 
@@ -86,8 +92,13 @@ public final class BatchScan {
 
     /** Passes the committed records of consecutive excerpts to the visitor, until it stops the scan. */
     void run(List<Excerpt> excerpts, Visitor visitor) {
+        Set<ByteBuffer> exact = keys == null ? null : keys.exactKeys();
         for (Excerpt excerpt : excerpts) {
-            if (!run(excerpt.aborted(), excerpt.batches(), visitor)) {
+            candidates = exact == null ? null : excerpt.offsetsOf(exact);
+            Position end = excerpt.end();
+            if (firstWanted(offset, visitor) >= end.offset()) {
+                moveTo(end.offset(), end.leaderEpoch());
+            } else if (!run(excerpt.aborted(), excerpt.batches(), visitor)) {
                 return;
             }
         }
@@ -117,7 +128,7 @@ public final class BatchScan {
     }
 
     private boolean run(RecordBatch batch, RecordBatchView view, Visitor visitor) {
-        wanted = visitor.firstWanted(Math.max(offset, batch.baseOffset()));
+        wanted = firstWanted(Math.max(offset, batch.baseOffset()), visitor);
         if (wanted > batch.lastOffset()) {
             return true;
         }
@@ -167,7 +178,12 @@ public final class BatchScan {
 
     private void pass(long recordOffset, RecordBatchView batch, Visitor visitor) {
         moveTo(recordOffset + 1, batch.partitionLeaderEpoch());
-        wanted = visitor.firstWanted(offset);
+        wanted = firstWanted(offset, visitor);
+    }
+
+    private long firstWanted(long from, Visitor visitor) {
+        long first = visitor.firstWanted(from);
+        return candidates == null ? first : Objects.requireNonNullElse(candidates.ceiling(first), Long.MAX_VALUE);
     }
 
     private void moveTo(long nextOffset, int lastEpoch) {

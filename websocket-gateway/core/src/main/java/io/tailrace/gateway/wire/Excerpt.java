@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import org.jspecify.annotations.Nullable;
+import java.util.stream.LongStream;
+import java.util.TreeSet;
+import java.util.NavigableSet;
+import java.util.Collection;
+import java.util.Arrays;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.protocol.record.RecordBatchView;
@@ -10,7 +16,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The batches that one read of a partition has returned, on the heap. Immutable. */
+/** The batches that one read of a partition has returned, on the heap. Thread-safe. */
 public final class Excerpt {
 
     private final Position from;
@@ -20,6 +26,14 @@ public final class Excerpt {
 
     /** The leader epochs of the batches, each by the offset of its first batch. */
     private final NavigableMap<Long, Integer> epochs = new TreeMap<>();
+
+    private volatile boolean isShared;
+
+    /**
+     * For each committed record with a key: the key's hash in the high half, and its distance from {@link #from} in the
+     * low half, sorted. Null until the first look-up.
+     */
+    private long @Nullable [] table;
 
     /**
      * @param from where the log was read, a position that the log has confirmed
@@ -74,5 +88,52 @@ public final class Excerpt {
     private int epochBefore(long offset) {
         Map.Entry<Long, Integer> epoch = offset == from.offset() ? null : epochs.lowerEntry(offset);
         return epoch == null ? from.leaderEpoch() : epoch.getValue();
+    }
+
+    /** Returns the size of the batches. */
+    public int sizeBytes() {
+        return batches.remaining();
+    }
+
+    /** Returns an upper bound for the heap that this excerpt takes when it is shared. */
+    public long heapBytes() {
+        return batches.capacity() + Long.BYTES * (end.offset() - from.offset());
+    }
+
+    /** Announces that many scans will follow, so that a table of the keys pays. {@link #heapBytes} must fit an int. */
+    public void share() {
+        isShared = true;
+    }
+
+    /** Returns the offsets that may have these keys, or null if the excerpt is not shared. Call it on a worker thread. */
+    @Nullable
+    NavigableSet<Long> offsetsOf(Collection<ByteBuffer> keys) {
+        if (!isShared) {
+            return null;
+        }
+        long[] entries = table();
+        NavigableSet<Long> offsets = new TreeSet<>();
+        for (ByteBuffer key : keys) {
+            int hash = key.hashCode();
+            int found = Arrays.binarySearch(entries, (long) hash << Integer.SIZE);
+            for (int i = found < 0 ? -found - 1 : found; i < entries.length && entries[i] >> Integer.SIZE == hash; i++) {
+                offsets.add(from.offset() + (int) entries[i]);
+            }
+        }
+        return offsets;
+    }
+
+    private synchronized long[] table() {
+        if (table == null) {
+            LongStream.Builder entries = LongStream.builder();
+            new BatchScan(from).run(aborted, batches(), record -> {
+                if (record.hasKey()) {
+                    entries.add((long) record.key().hashCode() << Integer.SIZE | (record.offset() - from.offset()));
+                }
+                return true;
+            });
+            table = entries.build().sorted().toArray();
+        }
+        return table;
     }
 }

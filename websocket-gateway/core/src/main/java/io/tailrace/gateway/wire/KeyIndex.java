@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import java.util.Set;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
 import java.nio.ByteBuffer;
@@ -84,6 +85,12 @@ final class KeyIndex<T> {
         if (counts.size() != before) {
             lengths = counts.keySet().stream().mapToInt(Integer::intValue).toArray();
         }
+    }
+
+    /** Returns the exact keys, or null if there are prefixes too. */
+    @Nullable
+    Set<ByteBuffer> exactKeys() {
+        return lengths.length == 0 ? whole.keySet() : null;
     }
 
     /** Returns true if this key, or a prefix of it, has a value. */

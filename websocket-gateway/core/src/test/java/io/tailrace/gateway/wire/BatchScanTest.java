@@ -3,6 +3,7 @@ package io.tailrace.gateway.wire;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import io.tailrace.protocol.record.BatchLayout;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
 import java.nio.ByteBuffer;
@@ -28,6 +29,32 @@ final class BatchScanTest {
         assertThat(visited(excerpt, "{\"key\":\"a\"}")).containsExactly(0L, 4L);
         assertThat(visited(excerpt, "{\"keyPrefix\":\"room/\"}")).containsExactly(3L);
         assertThat(visited(excerpt, "{\"key\":\"nobody\"}")).isEmpty();
+    }
+
+    @Test
+    void opensOnlyTheBatchesWithTheNeededKeysOfASharedExcerpt() {
+        Compression gzip = Compression.gzip().build();
+        MemoryRecords first = batch(0, gzip, "a", "b");
+        ByteBuffer bytes = join(first, batch(2, gzip, "c", "d"), batch(4, Compression.NONE, "c", null));
+        Excerpt excerpt = new Excerpt(START, List.of(), bytes);
+        excerpt.share();
+        assertThat(visited(excerpt, "{\"key\":\"a\"}")).containsExactly(0L);
+
+        // A scan that decompressed the first batch again would now fail.
+        Arrays.fill(bytes.array(), BatchLayout.HEADER_BYTES, first.sizeInBytes(), (byte) 0);
+
+        assertThat(visited(excerpt, "{\"key\":\"c\"}")).containsExactly(2L, 4L);
+        assertThat(visited(excerpt, "{\"key\":\"nobody\"}")).isEmpty();
+    }
+
+    @Test
+    void distinguishesKeysWithTheSameHashInASharedExcerpt() {
+        assertThat(UTF_8.encode("aA").hashCode()).isEqualTo(UTF_8.encode("BB").hashCode());
+        Excerpt excerpt = excerpt(batch(0, Compression.NONE, "aA", "BB", "aA"));
+        excerpt.share();
+
+        assertThat(visited(excerpt, "{\"key\":\"aA\"}")).containsExactly(0L, 2L);
+        assertThat(visited(excerpt, "{\"keyPrefix\":\"B\"}")).containsExactly(1L);
     }
 
     @Test

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.log;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.Excerpt;
+import io.tailrace.log.LogConfig;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the node's latest reads for subscribers of keys. After a mass reconnect, thousands of them look for a few
+ * records each in the same part of a partition, but one after the other, so they cannot share a running read.
+ *
+ * <p>An excerpt saves copying the log, and proves nothing about it: {@link LogReads} has the log confirm it before each
+ * use. It has the stored bytes, to which each subscriber's own filter is applied. Thread-safe.
+ */
+public final class RecentReads {
+
+    /** How long an excerpt stays, counted from its read. A longer storm reads its backlog once in each such period. */
+    static final long MAX_AGE_MS = 2_000;
+
+    /** A smaller read is repeated instead, so that a growing log does not leave thousands of tiny excerpts. */
+    static final int MIN_BYTES = 16 * 1024;
+
+    /**
+     * A subscriber that gets an outdated value from an excerpt must still find the key's tombstone in the log. So no
+     * excerpts are kept of a compacted topic whose {@code delete.retention.ms} is less than this.
+     */
+    private static final long MIN_TOMBSTONE_MS = 30 * MAX_AGE_MS;
+
+    private final Function<TopicImage, LogConfig> configs;
+    private final long maxBytes;
+
+    /** The excerpts of each partition, by their first offset. They may overlap, and have gaps between them. */
+    private final Map<PartitionKey, NavigableMap<Long, Excerpt>> partitions = new HashMap<>();
+
+    private long bytes;
+
+    /** @param configs returns the effective configuration of a topic */
+    public RecentReads(Function<TopicImage, LogConfig> configs) {
+        this(configs, Math.min(Runtime.getRuntime().maxMemory() / 32, 64 << 20));
+    }
+
+    /** @param maxBytes the heap for all excerpts. At this limit, further reads are not kept */
+    RecentReads(Function<TopicImage, LogConfig> configs, long maxBytes) {
+        this.configs = configs;
+        this.maxBytes = maxBytes;
+    }
+
+    /** Returns the excerpt that holds this position, the one that holds the end of that, and so on. */
+    synchronized List<Excerpt> from(PartitionKey partition, Position position) {
+        List<Excerpt> found = new ArrayList<>();
+        for (Excerpt next = find(partition, position); next != null; next = find(partition, next.end())) {
+            found.add(next);
+        }
+        return found;
+    }
+
+    private @Nullable Excerpt find(PartitionKey partition, Position position) {
+        NavigableMap<Long, Excerpt> excerpts = partitions.get(partition);
+        Map.Entry<Long, Excerpt> nearest = excerpts == null ? null : excerpts.floorEntry(position.offset());
+        return nearest != null && nearest.getValue().holds(position) ? nearest.getValue() : null;
+    }
+
+    /**
+     * Keeps an excerpt that has just been read, if that is useful and safe.
+     *
+     * @param later the caller's event loop, which removes the excerpt again
+     */
+    void offer(TopicImage topic, PartitionKey partition, Excerpt excerpt, Later later) {
+        // Without a leader epoch, the log could not tell whether it still has these records.
+        if (excerpt.sizeBytes() >= MIN_BYTES
+                && excerpt.end().leaderEpoch() != Position.NO_EPOCH
+                && keepsTombstones(configs.apply(topic).compaction())
+                && add(partition, excerpt)) {
+            later.after(TimeUnit.MILLISECONDS.toNanos(MAX_AGE_MS), () -> remove(partition, excerpt));
+        }
+    }
+
+    private static boolean keepsTombstones(LogConfig.CompactionConfig compaction) {
+        return !compaction.compacts() || compaction.deleteRetentionMs() >= MIN_TOMBSTONE_MS;
+    }
+
+    private synchronized boolean add(PartitionKey partition, Excerpt excerpt) {
+        if (bytes + excerpt.heapBytes() > maxBytes || find(partition, excerpt.from()) != null) {
+            return false;
+        }
+        bytes += excerpt.heapBytes();
+        excerpt.share();
+        partitions.computeIfAbsent(partition, it -> new TreeMap<>()).put(excerpt.from().offset(), excerpt);
+        return true;
+    }
+
+    /** An excerpt that another has replaced counts until now, because its timer has kept it in memory. */
+    private synchronized void remove(PartitionKey partition, Excerpt excerpt) {
+        bytes -= excerpt.heapBytes();
+        NavigableMap<Long, Excerpt> excerpts = partitions.get(partition);
+        if (excerpts != null && excerpts.remove(excerpt.from().offset(), excerpt) && excerpts.isEmpty()) {
+            partitions.remove(partition);
+        }
+    }
+}
