@@ -3,6 +3,7 @@ package io.tailrace.gateway.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.concurrent.atomic.AtomicLong;
 import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.cluster.bus.LogReplay.ReplayException;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -74,6 +75,7 @@ public final class Revocations {
     private final Function<ApiMessage, Future<ApiMessage>> admin;
     private final Map<User, Long> revokedAtMs = new ConcurrentHashMap<>();
     private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
+    private final AtomicLong version = new AtomicLong();
     private final AtomicBoolean isFollowing = new AtomicBoolean();
     private volatile boolean isLoaded;
     private volatile boolean closed;
@@ -111,6 +113,19 @@ public final class Revocations {
         return revokedAt != null && token.isEndedBy(revokedAt);
     }
 
+    /**
+     * Returns a number that grows after each revocation. A token that {@link #isRevoked} has accepted stays accepted
+     * while the number that was read before that call is current.
+     */
+    public long version() {
+        return version.get();
+    }
+
+    private void add(User user, long atMs) {
+        revokedAtMs.merge(user, atMs, Math::max);
+        version.incrementAndGet();
+    }
+
     /** Returns a new token with the latest revocation of its holder, so that exactly the later ones end it. */
     public Token stamp(Token token) {
         return isLoaded
@@ -143,7 +158,7 @@ public final class Revocations {
                 .toBuffer()
                 .getBytes();
         return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).map(durable -> {
-            revokedAtMs.merge(user, atMs, Math::max);
+            add(user, atMs);
             listeners.forEach(Runnable::run);
             return durable;
         });
@@ -288,8 +303,7 @@ public final class Revocations {
     private void apply(Record record) {
         try {
             JsonObject json = new JsonObject(UTF_8.decode(record.value()).toString());
-            revokedAtMs.merge(
-                    new User(json.getString("issuer"), json.getString("name")), json.getLong("at"), Math::max);
+            add(new User(json.getString("issuer"), json.getString("name")), json.getLong("at"));
         } catch (RuntimeException garbled) {
             LOG.warn(
                     "skipped a record that is no revocation; topic={} offset={}",

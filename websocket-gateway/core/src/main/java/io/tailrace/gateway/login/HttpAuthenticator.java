@@ -3,6 +3,7 @@ package io.tailrace.gateway.login;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
 import io.tailrace.gateway.access.Token;
@@ -234,6 +235,11 @@ public final class HttpAuthenticator {
         }
         Token token = visitor.token().orElse(null);
         return token != null && users.revocations().isRevoked(token) ? REVOKED : null;
+    }
+
+    /** Returns {@link Revocations#version}. Until it changes, a login that lasts can end only by its expiry. */
+    public long revocationsVersion() {
+        return users.revocations().version();
     }
 
     /** Returns true while the login of a request lasts. Otherwise it rejects the request. */
