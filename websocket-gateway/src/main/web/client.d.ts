@@ -102,6 +102,11 @@ export interface SubscribeOptions {
   /** All partitions if not given. */
   partitions?: number[];
   /**
+   * Reads only the partition of `filter.key`. The value is the number of partitions with which the topic was created; do not change it when you
+   * add some. All writers must choose the partition by the key, as `publish` and Kafka's Java producer do by default.
+   */
+  keyPartitions?: number;
+  /**
    * Joins this consumer group, which browsers and Kafka consumers can share; its coordinator assigns the partitions. They start at the
    * committed offset, or else at `from`. After a disconnect, uncommitted records are delivered again, here or to another member.
    */

@@ -84,7 +84,7 @@ const ROUNDS_FOR_RECORDS = 8;
 
 const OPTIONS = {
   connect: ['WebSocket', 'token', 'name'],
-  subscribe: ['from', 'partitions', 'group', 'filter', 'mode', 'everyMs', 'window', 'presence', 'decode', 'signal', 'onGap', 'onEvent'],
+  subscribe: ['from', 'partitions', 'keyPartitions', 'group', 'filter', 'mode', 'everyMs', 'window', 'presence', 'decode', 'signal', 'onGap', 'onEvent'],
   share: ['group', 'window', 'signal', 'onEvent'],
   publish: ['key', 'headers', 'partition', 'encode', 'timestamp', 'onWait'],
   presence: ['key', 'data', 'signal', 'onEvent', 'onSignal'],
@@ -1281,6 +1281,8 @@ class Subscription {
     const frame = { type: 'sub', id: this.id, topic: this.#topic, from: this.#options.from ?? 'latest' };
     if (this.#options.partitions) frame.partitions = this.#options.partitions;
     for (const it of ['filter', 'mode', 'everyMs', 'presence']) if (this.#options[it]) frame[it] = this.#options[it];
+    // A node of an older release reads all partitions, and so delivers the same records.
+    if (this.#options.keyPartitions !== undefined && this.#link.has('keyPartitions')) frame.keyPartitions = this.#options.keyPartitions;
     if (this.#options.decode !== undefined && this.#link.has('schemas')) frame.decode = this.#options.decode;
     if (this.#options.group) {
       // As a new member, it gets uncommitted records again, unless another member does.

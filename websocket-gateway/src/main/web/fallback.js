@@ -112,7 +112,7 @@ export class EventSocket {
     }
     // A request keeps the token that it began with, so each stream continues in a new one.
     for (const [id, stream] of this.#streams) if (isNew && stream.frame) this.#open(id, stream);
-    this.#say({ type: 'welcome', resumed: false, limits: LIMITS, features: ['keys', 'last', 'presence', 'schemas'], ...(expiresIn && { expiresInMs: Number(expiresIn) }) });
+    this.#say({ type: 'welcome', resumed: false, limits: LIMITS, features: ['keyPartitions', 'keys', 'last', 'presence', 'schemas'], ...(expiresIn && { expiresInMs: Number(expiresIn) }) });
     if (this.#welcomed) return; // only the token is new
     this.#welcomed = true;
     globalThis.addEventListener?.('online', this.#retry);
@@ -371,10 +371,11 @@ function place(from) {
   return tokens ? { 'last-event-id': joined(tokens) } : {};
 }
 
-function address({ from, partitions = [], filter, mode, everyMs, presence, decode }, session) {
+function address({ from, partitions = [], keyPartitions, filter, mode, everyMs, presence, decode }, session) {
   const address = new URLSearchParams(partitions.map((it) => ['partition', it]));
   if (typeof from === 'string') address.set('from', from);
   else if (!from.token && !from.tokens) address.set('from', JSON.stringify(from));
+  if (keyPartitions !== undefined) address.set('keyPartitions', keyPartitions);
   if (filter) address.set('filter', JSON.stringify(filter));
   if (presence) {
     address.set('presence', JSON.stringify(presence));

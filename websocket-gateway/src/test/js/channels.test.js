@@ -129,3 +129,14 @@ test('a proxy that responds for a stopped node does not cause the fallback', asy
   await until(() => attempts === 2);
   assert.deepEqual([probes.mock.callCount(), notices.mock.callCount()], [1, 0]);
 });
+
+test('only a node that knows keyPartitions receives the option', async () => {
+  for (const [features, sent] of [[['keyPartitions'], 6], [[], undefined]]) {
+    const frames = [];
+    const { client } = serverThat((frame) => void frames.push(frame), () => ({ features }));
+    client.subscribe('t', { filter: { key: 'mira' }, keyPartitions: 6 }).next();
+    await until(() => frames.some((it) => it.type === 'sub'));
+    assert.equal(frames.find((it) => it.type === 'sub').keyPartitions, sent);
+    client.close();
+  }
+});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -20,7 +21,6 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -189,7 +189,7 @@ public final class Publisher {
         }
         int count = topic.partitions().size();
         byte[] key = record.key();
-        return key == null ? Math.floorMod(seq, count) : Utils.toPositive(Utils.murmur2(key)) % count;
+        return key == null ? Math.floorMod(seq, count) : Partitions.OfKey.hash(key) % count;
     }
 
     private int partition(TopicImage topic, NewRecord record) {

@@ -7,8 +7,6 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.session.ErrorCode;
 import io.vertx.core.Future;
-import java.util.List;
-import java.util.stream.IntStream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -100,16 +98,5 @@ public record TopicFinder(MetadataView metadata) {
                         "a topic cannot have this name: use up to 249 letters, digits, dots, hyphens or underscores");
             default -> new Found(null, ErrorCode.of(error), "the topic cannot be created now: " + error.message());
         };
-    }
-
-    /** Returns the requested partitions, or all if none was named. Returns null if one of them does not exist. */
-    public static @Nullable List<Integer> partitions(TopicImage topic, List<Integer> asked) {
-        int count = topic.partitions().size();
-        if (asked.isEmpty()) {
-            return IntStream.range(0, count).boxed().toList();
-        }
-        return asked.stream().allMatch(partition -> partition < count)
-                ? asked.stream().distinct().toList()
-                : null;
     }
 }

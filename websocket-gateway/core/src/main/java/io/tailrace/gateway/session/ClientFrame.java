@@ -39,7 +39,6 @@ public sealed interface ClientFrame {
      * Opens a subscription.
      *
      * @param id chosen by the client, unique among its open subscriptions
-     * @param partitions empty for all
      * @param group the consumer group that assigns the partitions; empty for none
      * @param records the initial credit
      * @param bytes the initial credit
@@ -49,7 +48,7 @@ public sealed interface ClientFrame {
     record Subscribe(
             long id,
             String topic,
-            List<Integer> partitions,
+            Partitions partitions,
             Optional<String> group,
             From from,
             Filter filter,
@@ -65,7 +64,7 @@ public sealed interface ClientFrame {
         public Subscribe(
                 long id,
                 String topic,
-                List<Integer> partitions,
+                Partitions partitions,
                 Optional<String> group,
                 From from,
                 Filter filter,
@@ -81,7 +80,7 @@ public sealed interface ClientFrame {
         public Subscribe(
                 long id,
                 String topic,
-                List<Integer> partitions,
+                Partitions partitions,
                 Optional<String> group,
                 From from,
                 Filter filter,

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Tells subscriptions that follow a whole topic when partitions are added to it. Several metadata changes in quick
+ * Tells subscriptions when partitions are added to their topic. Several metadata changes in quick
  * succession cause only one check. Belongs to one event loop.
  */
 public final class Growth {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.subscription;
 
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogReads;
@@ -64,7 +65,11 @@ public final class SubscriptionHost implements TailMember {
     private boolean waitsForMemory;
     private boolean opened;
     private boolean left;
-    private int partitions;
+
+    /** The partitions that the client has chosen, and the topic's number of partitions when they were last resolved. */
+    private Partitions followed = Partitions.ALL;
+
+    private int partitionCount;
 
     /** Whether the subscriber was told its start positions. */
     private boolean confirmed;
@@ -91,11 +96,12 @@ public final class SubscriptionHost implements TailMember {
     }
 
     /**
-     * Makes the subscription also read partitions that are added to the topic later, from their beginning. Call it
-     * before {@link #open}.
+     * Makes the subscription also read the partitions that its choice gains when the topic grows, from their beginning.
+     * Call it before {@link #open}.
      */
-    public void follow() {
-        partitions = topic.partitions().size();
+    public void follow(Partitions choice) {
+        followed = choice;
+        partitionCount = topic.partitions().size();
         loop.growth().add(topic.id(), this);
     }
 
@@ -104,11 +110,13 @@ public final class SubscriptionHost implements TailMember {
     }
 
     void grow(int count) {
-        Map<Integer, StartPoint> added = new TreeMap<>();
-        for (int partition = partitions; partition < count; partition++) {
-            added.put(partition, new StartPoint.Earliest());
+        if (count <= partitionCount) {
+            return;
         }
-        partitions = Math.max(partitions, count);
+        Map<Integer, StartPoint> added = new TreeMap<>();
+        followed.among(count).forEach(partition -> added.put(partition, new StartPoint.Earliest()));
+        followed.among(partitionCount).forEach(added::remove);
+        partitionCount = count;
         if (!added.isEmpty()) {
             on(new SubscriptionEvent.PartitionsAdded<>(added));
         }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import org.apache.kafka.common.utils.Utils;
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
@@ -84,6 +86,7 @@ public final class ClientFrames {
                         "id",
                         "topic",
                         "partitions",
+                        "keyPartitions",
                         "group",
                         "from",
                         "filter",
@@ -204,9 +207,13 @@ public final class ClientFrames {
     }
 
     private static ClientFrame subscribe(JsonFields fields) {
-        List<Integer> partitions = List.copyOf(partitions(fields));
+        Filter filter = Filters.of(fields.any("filter"));
+        Partitions partitions = partitions(
+                List.copyOf(partitions(fields)),
+                fields.has("keyPartitions") ? OptionalLong.of(fields.number("keyPartitions")) : OptionalLong.empty(),
+                filter);
         Optional<String> group = fields.has("group") ? Optional.of(fields.text("group")) : Optional.empty();
-        if (group.isPresent() && (group.get().isEmpty() || !partitions.isEmpty())) {
+        if (group.isPresent() && (group.get().isEmpty() || !partitions.equals(Partitions.ALL))) {
             throw new BadFrameException("\"group\" must not be empty, and says itself which partitions");
         }
         From from = from(fields.any("from"));
@@ -226,7 +233,7 @@ public final class ClientFrames {
                 partitions,
                 group,
                 from,
-                Filters.of(fields.any("filter")),
+                filter,
                 pace(fields),
                 format(fields),
                 records,
@@ -277,6 +284,22 @@ public final class ClientFrames {
             case "sample" -> new Pace(true, Math.clamp(everyMs.getAsLong(), 1, MAX_PAUSE_MS));
             default -> throw new BadFrameException("\"mode\" must be \"all\", \"latest-per-key\" or \"sample\"");
         };
+    }
+
+    /**
+     * Parses which partitions a subscription reads.
+     *
+     * @param filter as the client has sent it. Its exact key cannot change with a new token
+     */
+    public static Partitions partitions(List<Integer> listed, OptionalLong keyPartitions, Filter filter) {
+        if (keyPartitions.isEmpty()) {
+            return Partitions.of(listed);
+        }
+        ByteBuffer key = filter.key();
+        if (key == null || !listed.isEmpty() || keyPartitions.getAsLong() == 0) {
+            throw new BadFrameException("\"keyPartitions\" must be at least 1, needs a filter with \"key\", and does not go with a list of partitions");
+        }
+        return new Partitions.OfKey(Utils.toArray(key), JsonFields.partition(keyPartitions.getAsLong()));
     }
 
     private static Set<Integer> partitions(JsonFields fields) {

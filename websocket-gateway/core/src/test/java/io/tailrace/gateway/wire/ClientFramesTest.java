@@ -4,6 +4,7 @@ package io.tailrace.gateway.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
@@ -32,7 +33,7 @@ final class ClientFramesTest {
                 .isEqualTo(new ClientFrame.Subscribe(
                         1,
                         "t",
-                        List.of(0, 2),
+                        Partitions.of(List.of(0, 2)),
                         Optional.empty(),
                         new From.Everywhere(new StartPoint.At(Position.at(5))),
                         Filter.ALL,
@@ -48,7 +49,7 @@ final class ClientFramesTest {
                 .isEqualTo(new ClientFrame.Subscribe(
                         1,
                         "t",
-                        List.of(),
+                        Partitions.ALL,
                         Optional.empty(),
                         new From.Everywhere(new StartPoint.Latest()),
                         Filter.ALL,

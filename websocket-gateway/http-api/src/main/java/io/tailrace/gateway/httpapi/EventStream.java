@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Grant;
 import io.tailrace.gateway.access.Visitor;
@@ -124,10 +125,9 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
     /**
      * Sets the response headers and opens the subscription.
      *
-     * @param whole whether the client subscribes to the whole topic, including partitions that are added later
      * @param keys the keys that the stream has, if the token opens fewer than the client asked for
      */
-    void start(From from, List<Integer> partitions, boolean whole, @Nullable KeyScope keys) {
+    void start(From from, Partitions choice, @Nullable KeyScope keys) {
         narrowedTo = keys;
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
         response.setWriteQueueMaxSize(WRITE_QUEUE_BYTES);
@@ -143,10 +143,8 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
         shared.loop().metrics().streams(1);
         shared.loop().users().audience().opened(shared.context(), this);
         member.ifPresent(shared.presence()::enter);
-        if (whole) {
-            host.follow();
-        }
-        SubscriptionStart.open(shared, topic, partitions, view, from, host);
+        host.follow(choice);
+        SubscriptionStart.open(shared, topic, choice.among(topic.partitions().size()), view, from, host);
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.UserRates;
 import io.tailrace.gateway.access.Visitor;
@@ -62,6 +63,7 @@ final class RecordsResource {
             "from",
             "timestamp",
             "partition",
+            "keyPartitions",
             "filter",
             "mode",
             "everyMs",
@@ -127,9 +129,11 @@ final class RecordsResource {
         List<Integer> asked = parameters.getAll("partition").stream()
                 .map(text -> (int) Math.min(Integer.MAX_VALUE, number("partition", text)))
                 .toList();
-        List<Integer> partitions = TopicFinder.partitions(topic, asked);
-        if (partitions == null) {
-            Answers.error(response, ErrorCode.UNKNOWN_PARTITION, name + " has no such partition");
+        Filter wanted = ClientFrames.filter(parameters.get("filter"));
+        Partitions choice = ClientFrames.partitions(asked, optionalNumber("keyPartitions", parameters), wanted);
+        List<Integer> partitions = choice.among(topic.partitions().size());
+        if (partitions.isEmpty()) {
+            Answers.error(response, ErrorCode.UNKNOWN_PARTITION, choice.refusal(name));
             return;
         }
         if (parameters.contains("last") || parameters.contains("limit")) {
@@ -137,7 +141,6 @@ final class RecordsResource {
             return;
         }
         Visitor visitor = Login.visitor(ctx);
-        Filter wanted = ClientFrames.filter(parameters.get("filter"));
         Filter filter = visitor.narrowed(wanted, name);
         if (filter == null) {
             Answers.refuse(ctx, TopicFinder.OTHER_KEYS);
@@ -160,7 +163,7 @@ final class RecordsResource {
         View view = new View(Encoding.EVENTS, filter)
                 .decodedBy(decodes(parameters) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
         new EventStream(response, visitor, shared, topic, view, pace(parameters), member)
-                .start(from, partitions, asked.isEmpty(), filter.hasKeysOf(wanted) ? null : filter.keyScope());
+                .start(from, choice, filter.hasKeysOf(wanted) ? null : filter.keyScope());
     }
 
     /**
@@ -175,7 +178,6 @@ final class RecordsResource {
             throw BadFrameException.of(
                     "last and limit go with partition, filter and preview; limit also with from and timestamp");
         }
-        ClientFrames.filter(parameters.get("filter")); // Only validates the filter; throws if it is invalid.
         JsonObject search = new JsonObject()
                 .put("decode", decodes(parameters))
                 .put("order", fromStart ? "oldest" : "newest")
@@ -214,10 +216,12 @@ final class RecordsResource {
 
     private static Pace pace(MultiMap parameters) {
         String mode = parameters.get("mode");
-        String everyMs = parameters.get("everyMs");
-        return ClientFrames.pace(
-                mode == null ? "all" : mode,
-                everyMs == null ? OptionalLong.empty() : OptionalLong.of(number("everyMs", everyMs)));
+        return ClientFrames.pace(mode == null ? "all" : mode, optionalNumber("everyMs", parameters));
+    }
+
+    private static OptionalLong optionalNumber(String name, MultiMap parameters) {
+        String text = parameters.get(name);
+        return text == null ? OptionalLong.empty() : OptionalLong.of(number(name, text));
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
+import io.tailrace.gateway.session.Partitions;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -74,9 +75,10 @@ record SearchResource(LoopDependencies shared) {
             Answers.error(ctx.response(), found.error(), found.text(name));
             return;
         }
-        List<Integer> partitions = TopicFinder.partitions(topic, request.partitions());
-        if (partitions == null) {
-            Answers.error(ctx.response(), ErrorCode.UNKNOWN_PARTITION, name + " has no such partition");
+        Partitions choice = Partitions.of(request.partitions());
+        List<Integer> partitions = choice.among(topic.partitions().size());
+        if (partitions.isEmpty()) {
+            Answers.error(ctx.response(), ErrorCode.UNKNOWN_PARTITION, choice.refusal(name));
             return;
         }
         Visitor visitor = Login.visitor(ctx);

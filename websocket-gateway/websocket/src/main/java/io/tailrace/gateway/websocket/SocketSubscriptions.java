@@ -110,9 +110,9 @@ final class SocketSubscriptions {
             refuse(id, found.error(), found.text(frame.topic()));
             return;
         }
-        List<Integer> partitions = TopicFinder.partitions(topic, frame.partitions());
-        if (partitions == null) {
-            refuse(id, ErrorCode.UNKNOWN_PARTITION, topic.name() + " has no such partition");
+        List<Integer> partitions = frame.partitions().among(topic.partitions().size());
+        if (partitions.isEmpty()) {
+            refuse(id, ErrorCode.UNKNOWN_PARTITION, frame.partitions().refusal(topic.name()));
             return;
         }
         Optional<String> refusal = refusal(visitor, topic.name(), frame.group(), batches);
@@ -151,9 +151,7 @@ final class SocketSubscriptions {
             group.start();
             return;
         }
-        if (frame.partitions().isEmpty()) {
-            host.follow();
-        }
+        host.follow(frame.partitions());
         SubscriptionStart.open(shared, topic, partitions, view, frame.from(), host);
     }
 
