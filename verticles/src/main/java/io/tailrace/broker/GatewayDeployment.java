@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import java.util.function.Function;
-import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.log.LogConfig;
-import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.config.BrokerConfig;
@@ -19,6 +15,7 @@ import io.tailrace.broker.net.KafkaWebSockets;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.GatewayConfig;
 import io.tailrace.gateway.GatewayDependencies;
 import io.tailrace.gateway.GatewayVerticle;
@@ -33,6 +30,7 @@ import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.kafka.KafkaSockets;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.presence.Audience;
@@ -40,6 +38,7 @@ import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.subscription.EndUsers;
+import io.tailrace.log.LogConfig;
 import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -54,6 +53,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -134,9 +134,10 @@ final class GatewayDeployment {
         Visitor node = new Visitor(NodeApis.NODE, "", door.access());
         Revocations revocations = new Revocations(vertx, peers.logs(), metadata, peers.apis(), node);
         LogShards logs = new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry()));
-        Function<TopicImage, LogConfig> configs = topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
-        DurableStreams streams = startStreams(
-                logs, configs, metadata, keys, telling.gateway().durableStreams());
+        Function<TopicImage, LogConfig> configs =
+                topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
+        DurableStreams streams =
+                startStreams(logs, configs, metadata, keys, telling.gateway().durableStreams());
         followers.set(new Followers(keys, revocations, streams));
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
@@ -185,7 +186,11 @@ final class GatewayDeployment {
 
     /** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */
     private DurableStreams startStreams(
-            LogShards logs, Function<TopicImage, LogConfig> configs, MetadataView metadata, KeyIndexes keys, StreamMeters meters) {
+            LogShards logs,
+            Function<TopicImage, LogConfig> configs,
+            MetadataView metadata,
+            KeyIndexes keys,
+            StreamMeters meters) {
         int nodeId = config.node().id();
         StreamCalls calls = new StreamCalls(vertx, nodeId, metadata);
         DurableStreams streams = new DurableStreams(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway;
 
-import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.Visitor;
@@ -13,6 +12,7 @@ import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.kafka.KafkaSockets;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;

@@ -3,6 +3,7 @@ package io.tailrace.broker.gateway;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.gateway.session.ResumeToken;
 import io.tailrace.support.Http;
@@ -75,8 +76,11 @@ final class KeyPartitionsIT {
 
             String from = ",'from':{'token':'" + positions.getJsonObject("1").getString("token") + "'}";
             try (Socket resumed = subscribe("inbox", FILTER + ",'keyPartitions':2" + from)) {
-                assertThat(resumed.next("subbed").getJsonObject("positions").fieldNames()).containsExactly("0", "1", "3");
-                assertThat(resumed.values(4)).containsExactlyInAnyOrder("of two", "of three", "of four", "of a producer that still knows two");
+                assertThat(resumed.next("subbed").getJsonObject("positions").fieldNames())
+                        .containsExactly("0", "1", "3");
+                assertThat(resumed.values(4))
+                        .containsExactlyInAnyOrder(
+                                "of two", "of three", "of four", "of a producer that still knows two");
             }
         }
     }
@@ -85,12 +89,17 @@ final class KeyPartitionsIT {
     void anEventStreamReadsOnlyThePartitionOfItsKey() throws Exception {
         broker.topic("events", 4);
         String filter = URLEncoder.encode(JsonObject.of("key", KEY).encode(), UTF_8);
-        HttpRequest request = HttpRequest.newBuilder(records("events", "?keyPartitions=4&filter=" + filter)).build();
+        HttpRequest request = HttpRequest.newBuilder(records("events", "?keyPartitions=4&filter=" + filter))
+                .build();
 
-        try (Stream<String> lines = Http.CLIENT.send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
-            String id = lines.filter(line -> line.startsWith("id: ")).findFirst().orElseThrow();
+        try (Stream<String> lines =
+                Http.CLIENT.send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
+            String id =
+                    lines.filter(line -> line.startsWith("id: ")).findFirst().orElseThrow();
 
-            assertThat(ResumeToken.parse(id.substring("id: ".length())).orElseThrow().marks())
+            assertThat(ResumeToken.parse(id.substring("id: ".length()))
+                            .orElseThrow()
+                            .marks())
                     .extracting(ResumeToken.Mark::partition)
                     .containsExactly(3);
         }
@@ -117,13 +126,17 @@ final class KeyPartitionsIT {
     private static Socket subscribe(String topic, String fields) {
         Socket socket = Socket.open(Http.CLIENT, URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket"));
         TokenIssuer.send(socket, "{'type':'hello'}");
-        TokenIssuer.send(socket, "{'type':'sub','id':1,'topic':'" + topic + "','credit':{'records':100,'bytes':100000}," + fields + "}");
+        TokenIssuer.send(
+                socket,
+                "{'type':'sub','id':1,'topic':'" + topic + "','credit':{'records':100,'bytes':100000}," + fields + "}");
         return socket;
     }
 
     private static void grow(int partitions) throws Exception {
         try (Admin admin = broker.admin()) {
-            admin.createPartitions(Map.of("inbox", NewPartitions.increaseTo(partitions))).all().get();
+            admin.createPartitions(Map.of("inbox", NewPartitions.increaseTo(partitions)))
+                    .all()
+                    .get();
         }
     }
 
@@ -131,13 +144,15 @@ final class KeyPartitionsIT {
     private static void publish(String value) throws Exception {
         HttpResponse<String> response = Http.send(HttpRequest.newBuilder(records("inbox", ""))
                 .header("content-type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(JsonObject.of("key", KEY, "value", value).encode())));
+                .POST(HttpRequest.BodyPublishers.ofString(
+                        JsonObject.of("key", KEY, "value", value).encode())));
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
     }
 
     /** Writes with a new Kafka producer, whose partitioner chooses if {@code partition} is null. */
     private static void produce(Integer partition, String value) throws Exception {
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(Map.of("bootstrap.servers", broker.address()), new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", broker.address()), new StringSerializer(), new StringSerializer())) {
             producer.send(new ProducerRecord<>("inbox", partition, KEY, value)).get();
         }
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
-import java.util.concurrent.Callable;
-import io.tailrace.gateway.wire.Excerpt;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
@@ -22,6 +20,7 @@ import io.tailrace.gateway.session.SubscriptionEvent;
 import io.tailrace.gateway.wire.BacklogDecoder;
 import io.tailrace.gateway.wire.BacklogDecoder.Reader;
 import io.tailrace.gateway.wire.ConflatingDecoder;
+import io.tailrace.gateway.wire.Excerpt;
 import io.tailrace.gateway.wire.Interests;
 import io.tailrace.gateway.wire.Range;
 import io.tailrace.gateway.wire.SharedDecoder;
@@ -39,6 +38,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -100,7 +100,13 @@ public final class LogReads {
     private final RecentReads recent;
     private final Later later;
 
-    public LogReads(LogShards logs, KeyIndexes keys, RecentReads recent, MetadataView metadata, WorkerExecutor workers, Later later) {
+    public LogReads(
+            LogShards logs,
+            KeyIndexes keys,
+            RecentReads recent,
+            MetadataView metadata,
+            WorkerExecutor workers,
+            Later later) {
         this.keys = keys;
         this.recent = recent;
         this.later = later;
@@ -156,7 +162,8 @@ public final class LogReads {
     }
 
     private Future<Map<Reader, ReadOutcome<Buffer>>> readTogether(PartitionKey partition, Backlog.Group group) {
-        List<Excerpt> kept = group.isByKey() ? recent.from(partition, group.first().from()) : List.of();
+        List<Excerpt> kept =
+                group.isByKey() ? recent.from(partition, group.first().from()) : List.of();
         return kept.isEmpty() ? readAnew(partition, group) : readAfter(partition, group, kept);
     }
 
@@ -178,7 +185,8 @@ public final class LogReads {
      * end, it still has the history that leads there. In all other cases the group reads anew, and so gets the errors
      * and gaps of its own position.
      */
-    private Future<Map<Reader, ReadOutcome<Buffer>>> readAfter(PartitionKey partition, Backlog.Group group, List<Excerpt> kept) {
+    private Future<Map<Reader, ReadOutcome<Buffer>>> readAfter(
+            PartitionKey partition, Backlog.Group group, List<Excerpt> kept) {
         Position end = kept.getLast().end();
         return ask(partition, end, SHARED_BYTES)
                 .compose(result -> {
@@ -237,7 +245,9 @@ public final class LogReads {
         };
         return RegistryLag.retrying(() -> workers.executeBlocking(work, false)).map(decoded -> {
             if (group.isByKey()) {
-                metadata.image().topic(partition.topicId()).ifPresent(topic -> recent.offer(topic, partition, decoded.read, later));
+                metadata.image()
+                        .topic(partition.topicId())
+                        .ifPresent(topic -> recent.offer(topic, partition, decoded.read, later));
             }
             return outcomes(group, decoded.pass, result.lastStableOffset());
         });
@@ -248,7 +258,8 @@ public final class LogReads {
         if (!group.latestPerKey()) {
             return BacklogDecoder.decode(partition, group.readers(), reader.from(), excerpts);
         }
-        List<Chunk<Buffer>> chunks = new ConflatingDecoder(partition, reader.view(), reader.from(), reader.grant()).decode(excerpts);
+        List<Chunk<Buffer>> chunks =
+                new ConflatingDecoder(partition, reader.view(), reader.from(), reader.grant()).decode(excerpts);
         return chunks.isEmpty()
                 ? new BacklogDecoder.Pass(reader.from(), Map.of())
                 : new BacklogDecoder.Pass(chunks.get(0).next(), Map.of(reader, chunks.get(0)));

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
-import io.tailrace.gateway.session.Partitions;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.NewRecord;
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.ArrayList;

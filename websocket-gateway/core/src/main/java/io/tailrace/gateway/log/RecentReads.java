@@ -96,7 +96,9 @@ public final class RecentReads {
         }
         bytes += excerpt.heapBytes();
         excerpt.share();
-        partitions.computeIfAbsent(partition, it -> new TreeMap<>()).put(excerpt.from().offset(), excerpt);
+        partitions
+                .computeIfAbsent(partition, it -> new TreeMap<>())
+                .put(excerpt.from().offset(), excerpt);
         return true;
     }
 

@@ -3,7 +3,6 @@ package io.tailrace.gateway.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.concurrent.atomic.AtomicLong;
 import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.cluster.bus.LogReplay.ReplayException;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -26,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;

@@ -3,13 +3,13 @@ package io.tailrace.gateway.login;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
 import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.OriginPolicy;
+import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.subscription.EndUsers;
 import io.tailrace.gateway.wire.BadFrameException;

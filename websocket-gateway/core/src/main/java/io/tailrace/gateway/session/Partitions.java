@@ -37,7 +37,9 @@ public sealed interface Partitions {
 
         @Override
         public List<Integer> among(int count) {
-            return partitions.stream().allMatch(it -> it < count) ? partitions.stream().distinct().toList() : List.of();
+            return partitions.stream().allMatch(it -> it < count)
+                    ? partitions.stream().distinct().toList()
+                    : List.of();
         }
     }
 
@@ -61,12 +63,17 @@ public sealed interface Partitions {
 
         @Override
         public List<Integer> among(int count) {
-            return IntStream.rangeClosed(firstCount, count).map(size -> hash % size).distinct().boxed().toList();
+            return IntStream.rangeClosed(firstCount, count)
+                    .map(size -> hash % size)
+                    .distinct()
+                    .boxed()
+                    .toList();
         }
 
         @Override
         public String refusal(String topic) {
-            return topic + " has fewer than " + firstCount + " partitions; keyPartitions must be the number with which it was created";
+            return topic + " has fewer than " + firstCount
+                    + " partitions; keyPartitions must be the number with which it was created";
         }
     }
 }

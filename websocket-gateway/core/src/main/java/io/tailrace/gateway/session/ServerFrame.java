@@ -34,7 +34,8 @@ public sealed interface ServerFrame {
             List<String> features)
             implements ServerFrame {
 
-        public static final List<String> FEATURES = List.of("keyPartitions", "keys", "last", "presence", "schemas", "signals", "value");
+        public static final List<String> FEATURES =
+                List.of("keyPartitions", "keys", "last", "presence", "schemas", "signals", "value");
 
         /** Creates a welcome frame that announces all features of this version. */
         public Welcome(

@@ -96,7 +96,8 @@ public final class BacklogDecoder {
      * @param excerpts the first holds {@code from}, and each further one the end of the previous. Readers of stored batches
      *     take only one
      */
-    public static Pass decode(PartitionKey partition, Collection<Reader> readers, Position from, List<Excerpt> excerpts) {
+    public static Pass decode(
+            PartitionKey partition, Collection<Reader> readers, Position from, List<Excerpt> excerpts) {
         if (readers.iterator().next().view.showsBatches()) {
             return StoredBatches.forAll(partition, readers, excerpts.getFirst());
         }
@@ -116,7 +117,8 @@ public final class BacklogDecoder {
         if (entries.isEmpty()) {
             others.add(sink);
         }
-        entries.forEach(entry -> byKey.computeIfAbsent(entry, it -> new ArrayList<>(1)).add(sink));
+        entries.forEach(
+                entry -> byKey.computeIfAbsent(entry, it -> new ArrayList<>(1)).add(sink));
     }
 
     private Pass decode(List<Excerpt> excerpts) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
-import org.apache.kafka.common.utils.Utils;
-import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
@@ -10,6 +8,7 @@ import io.tailrace.gateway.session.Format;
 import io.tailrace.gateway.session.From;
 import io.tailrace.gateway.session.NewRecord;
 import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.PublishReceipt;
 import io.tailrace.gateway.session.ResumeToken;
@@ -26,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -297,7 +297,8 @@ public final class ClientFrames {
         }
         ByteBuffer key = filter.key();
         if (key == null || !listed.isEmpty() || keyPartitions.getAsLong() == 0) {
-            throw new BadFrameException("\"keyPartitions\" must be at least 1, needs a filter with \"key\", and does not go with a list of partitions");
+            throw new BadFrameException(
+                    "\"keyPartitions\" must be at least 1, needs a filter with \"key\", and does not go with a list of partitions");
         }
         return new Partitions.OfKey(Utils.toArray(key), JsonFields.partition(keyPartitions.getAsLong()));
     }

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
-import org.jspecify.annotations.Nullable;
-import java.util.stream.LongStream;
-import java.util.TreeSet;
-import java.util.NavigableSet;
-import java.util.Collection;
-import java.util.Arrays;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /** The batches that one read of a partition has returned, on the heap. Thread-safe. */
 public final class Excerpt {
@@ -116,7 +116,9 @@ public final class Excerpt {
         for (ByteBuffer key : keys) {
             int hash = key.hashCode();
             int found = Arrays.binarySearch(entries, (long) hash << Integer.SIZE);
-            for (int i = found < 0 ? -found - 1 : found; i < entries.length && entries[i] >> Integer.SIZE == hash; i++) {
+            for (int i = found < 0 ? -found - 1 : found;
+                    i < entries.length && entries[i] >> Integer.SIZE == hash;
+                    i++) {
                 offsets.add(from.offset() + (int) entries[i]);
             }
         }

@@ -86,7 +86,8 @@ final class StoredBatches {
      * Returns a slice for each lagging reader whose position the excerpt holds.
      */
     static BacklogDecoder.Pass forAll(PartitionKey partition, Collection<Reader> readers, Excerpt excerpt) {
-        StoredBatches stored = new StoredBatches(partition, excerpt.batches(), excerpt.from(), excerpt.aborted(), Long.MAX_VALUE);
+        StoredBatches stored =
+                new StoredBatches(partition, excerpt.batches(), excerpt.from(), excerpt.aborted(), Long.MAX_VALUE);
         Map<Reader, Chunk<Buffer>> chunks = new LinkedHashMap<>();
         for (Reader reader : readers) {
             if (excerpt.holds(reader.from())) {

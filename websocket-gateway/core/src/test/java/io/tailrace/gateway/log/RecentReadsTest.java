@@ -3,6 +3,7 @@ package io.tailrace.gateway.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -76,7 +77,8 @@ final class RecentReadsTest {
 
         for (int key = 0; key < KEYS; key++) {
             int offset = random.nextInt(KEYS);
-            assertThat(resume(key, new Position(offset, 1))).isEqualTo(offset <= key ? List.of("a", "b", "c") : List.of("b", "c"));
+            assertThat(resume(key, new Position(offset, 1)))
+                    .isEqualTo(offset <= key ? List.of("a", "b", "c") : List.of("b", "c"));
         }
 
         assertThat(log.bytesRead).isLessThan(5 * log.sizeBytes());
@@ -222,7 +224,11 @@ final class RecentReadsTest {
     private ReadOutcome<Buffer> read(int key, Position from, boolean latestPerKey) {
         View view = new View(Encoding.JSON_FRAME, ClientFrames.filter("{\"key\":\"k" + key + "\"}"));
         Future<ReadOutcome<Buffer>> outcome = reads.read(
-                new PartitionKey(log.topicId, "t", 0), from, new Credit.Grant(1000, 1 << 16), new LogReads.Form(view, latestPerKey), () -> true);
+                new PartitionKey(log.topicId, "t", 0),
+                from,
+                new Credit.Grant(1000, 1 << 16),
+                new LogReads.Form(view, latestPerKey),
+                () -> true);
         while (!tasks.isEmpty()) {
             tasks.remove().run();
         }
@@ -233,9 +239,11 @@ final class RecentReadsTest {
         Chunk<Buffer> chunk = ((ReadOutcome.Found<Buffer>) outcome).chunk();
         return chunk.isEmpty()
                 ? List.of()
-                : new JsonObject("{" + chunk.body()).getJsonArray("records").stream()
-                        .map(record -> ((JsonObject) record).getString("value").strip())
-                        .toList();
+                : new JsonObject("{" + chunk.body())
+                        .getJsonArray("records").stream()
+                                .map(record ->
+                                        ((JsonObject) record).getString("value").strip())
+                                .toList();
     }
 
     /** The logs of these tests are too short for the index of keys, so there is none. */
@@ -298,7 +306,8 @@ final class RecentReadsTest {
 
         void beginTransaction(int key, String value) {
             transactionOffset = endOffset(epoch);
-            batches.add(MemoryRecords.withTransactionalRecords(transactionOffset, Compression.NONE, PRODUCER, (short) 0, 0, epoch, record(key, value)));
+            batches.add(MemoryRecords.withTransactionalRecords(
+                    transactionOffset, Compression.NONE, PRODUCER, (short) 0, 0, epoch, record(key, value)));
         }
 
         void endTransaction(ControlRecordType type) {
@@ -306,7 +315,8 @@ final class RecentReadsTest {
                 aborted.add(new Read.AbortedTransaction(PRODUCER, transactionOffset));
                 abortMarkers.add(endOffset(epoch));
             }
-            batches.add(MemoryRecords.withEndTransactionMarker(endOffset(epoch), 0L, epoch, PRODUCER, (short) 0, new EndTransactionMarker(type, 0)));
+            batches.add(MemoryRecords.withEndTransactionMarker(
+                    endOffset(epoch), 0L, epoch, PRODUCER, (short) 0, new EndTransactionMarker(type, 0)));
             transactionOffset = Long.MAX_VALUE;
         }
 
@@ -330,7 +340,8 @@ final class RecentReadsTest {
         @Override
         @SuppressWarnings("unchecked") // the reply of a Read
         public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
-            return Future.succeededFuture((R) new Read.Reply(List.of(read(((Read) request).parts().getFirst()))));
+            return Future.succeededFuture(
+                    (R) new Read.Reply(List.of(read(((Read) request).parts().getFirst()))));
         }
 
         private Read.Result read(Read.Part part) {
@@ -339,13 +350,29 @@ final class RecentReadsTest {
             long stable = Math.min(end, transactionOffset);
             int lastEpoch = part.lastFetchedEpoch();
             if (lastEpoch >= 0 && endOffset(lastEpoch) < offset) {
-                return new Read.Result(Errors.NONE, LogRead.Records.empty(offset), end, stable, startOffset, null, new Read.Divergence(lastEpoch, endOffset(lastEpoch)));
+                return new Read.Result(
+                        Errors.NONE,
+                        LogRead.Records.empty(offset),
+                        end,
+                        stable,
+                        startOffset,
+                        null,
+                        new Read.Divergence(lastEpoch, endOffset(lastEpoch)));
             }
             if (offset < startOffset) {
-                return new Read.Result(Errors.OFFSET_OUT_OF_RANGE, LogRead.Records.empty(offset), end, stable, startOffset, null, null);
+                return new Read.Result(
+                        Errors.OFFSET_OUT_OF_RANGE,
+                        LogRead.Records.empty(offset),
+                        end,
+                        stable,
+                        startOffset,
+                        null,
+                        null);
             }
             if (offset >= stable) {
-                return hasLease ? Read.Result.nothing(end, stable, startOffset, true) : Read.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
+                return hasLease
+                        ? Read.Result.nothing(end, stable, startOffset, true)
+                        : Read.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
             }
             ByteBuffer bytes = ByteBuffer.allocate(part.maxBytes());
             batches.stream()
@@ -353,7 +380,8 @@ final class RecentReadsTest {
                     .takeWhile(batch -> batch.sizeInBytes() <= bytes.remaining())
                     .forEach(batch -> bytes.put(batch.buffer()));
             bytesRead += bytes.flip().remaining();
-            LogRead.Records records = new LogRead.Records(List.of(new LogSlice.OfMemory(bytes, () -> {})), bytes.remaining(), offset, offset);
+            LogRead.Records records = new LogRead.Records(
+                    List.of(new LogSlice.OfMemory(bytes, () -> {})), bytes.remaining(), offset, offset);
             List<Read.AbortedTransaction> inRange = IntStream.range(0, aborted.size())
                     .filter(i -> abortMarkers.get(i) >= offset)
                     .mapToObj(aborted::get)

@@ -3,7 +3,6 @@ package io.tailrace.gateway.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Collection;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Chunk;
@@ -18,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
@@ -135,8 +135,7 @@ final class BacklogDecoderTest {
                     new Credit.Grant(1 + random.nextInt(50), 1 + random.nextInt(1000))));
         }
 
-        BacklogDecoder.Pass pass =
-                decodeTogether(readers, Position.at(5), List.of(), batches.buffer());
+        BacklogDecoder.Pass pass = decodeTogether(readers, Position.at(5), List.of(), batches.buffer());
 
         assertThat(pass.next().offset()).isEqualTo(405);
         assertThat(pass.chunks().keySet()).isEqualTo(readers);
@@ -153,7 +152,11 @@ final class BacklogDecoderTest {
         Reader atTheEnd = new Reader(View.all(Encoding.JSON_FRAME), Position.at(5), PLENTY);
         Reader behind = new Reader(View.all(Encoding.JSON_FRAME), Position.at(6), PLENTY);
 
-        BacklogDecoder.Pass pass = decodeTogether(List.of(behind, first, atTheEnd), Position.at(0), List.of(), batch(0, simple(5)).buffer());
+        BacklogDecoder.Pass pass = decodeTogether(
+                List.of(behind, first, atTheEnd),
+                Position.at(0),
+                List.of(),
+                batch(0, simple(5)).buffer());
 
         assertThat(pass.chunks()).containsOnlyKeys(first);
     }
@@ -166,7 +169,8 @@ final class BacklogDecoderTest {
         Reader other = new Reader(View.all(Encoding.JSON_FRAME), new Position(2, 6), PLENTY);
         Reader unsure = new Reader(View.all(Encoding.JSON_FRAME), Position.at(3), PLENTY);
 
-        BacklogDecoder.Pass pass = decodeTogether(List.of(first, same, other, unsure), first.from(), List.of(), batches.buffer());
+        BacklogDecoder.Pass pass =
+                decodeTogether(List.of(first, same, other, unsure), first.from(), List.of(), batches.buffer());
 
         assertThat(pass.chunks()).containsOnlyKeys(first, same, unsure);
         assertThat(offsets(pass.chunks().get(same))).containsExactly(2L, 3L, 4L);
@@ -183,7 +187,8 @@ final class BacklogDecoderTest {
                 .flip();
         Reader first = new Reader(View.all(Encoding.JSON_FRAME), new Position(5, 1), PLENTY);
 
-        BacklogDecoder.Pass pass = decodeTogether(List.of(first), first.from(), List.of(new AbortedTransaction(42, 5)), log);
+        BacklogDecoder.Pass pass =
+                decodeTogether(List.of(first), first.from(), List.of(new AbortedTransaction(42, 5)), log);
 
         assertThat(pass.chunks()).containsOnlyKeys(first);
         assertThat(offsets(pass.chunks().get(first))).containsExactly(6L, 7L);
@@ -199,14 +204,14 @@ final class BacklogDecoderTest {
         Arrays.fill(key, (byte) 'x');
         MemoryRecords batches = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(0, key, new byte[0]));
 
-        BacklogDecoder.Pass pass =
-                decodeTogether(readers, Position.at(0), List.of(), batches.buffer());
+        BacklogDecoder.Pass pass = decodeTogether(readers, Position.at(0), List.of(), batches.buffer());
 
         assertThat(pass.next().offset()).isEqualTo(1);
         assertThat(pass.chunks()).hasSizeBetween(7, 9);
     }
 
-    private static BacklogDecoder.Pass decodeTogether(Collection<Reader> readers, Position from, List<AbortedTransaction> aborted, ByteBuffer batches) {
+    private static BacklogDecoder.Pass decodeTogether(
+            Collection<Reader> readers, Position from, List<AbortedTransaction> aborted, ByteBuffer batches) {
         return BacklogDecoder.decode(PARTITION, readers, from, List.of(new Excerpt(from, aborted, batches)));
     }
 

@@ -3,9 +3,10 @@ package io.tailrace.gateway.wire;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.tailrace.protocol.record.BatchLayout;
+
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
+import io.tailrace.protocol.record.BatchLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,7 +25,8 @@ final class BatchScanTest {
 
     @Test
     void buildsOnlyTheRecordsOfTheNeededKeys() {
-        Excerpt excerpt = excerpt(batch(0, Compression.NONE, "a", "b", null, "room/1"), batch(4, Compression.NONE, "a", "c"));
+        Excerpt excerpt =
+                excerpt(batch(0, Compression.NONE, "a", "b", null, "room/1"), batch(4, Compression.NONE, "a", "c"));
 
         assertThat(visited(excerpt, "{\"key\":\"a\"}")).containsExactly(0L, 4L);
         assertThat(visited(excerpt, "{\"keyPrefix\":\"room/\"}")).containsExactly(3L);
@@ -61,11 +63,13 @@ final class BatchScanTest {
     void seesTheEndOfAnAbortedTransactionBeforeItsPosition() {
         ByteBuffer batches = join(
                 MemoryRecords.withTransactionalRecords(0L, Compression.NONE, 42L, (short) 0, 0, 1, records("a")),
-                MemoryRecords.withEndTransactionMarker(1L, 0L, 1, 42L, (short) 0, new EndTransactionMarker(ControlRecordType.ABORT, 0)),
+                MemoryRecords.withEndTransactionMarker(
+                        1L, 0L, 1, 42L, (short) 0, new EndTransactionMarker(ControlRecordType.ABORT, 0)),
                 MemoryRecords.withTransactionalRecords(2L, Compression.NONE, 42L, (short) 0, 1, 1, records("a")));
         List<Long> visited = new ArrayList<>();
 
-        new BatchScan(new Position(2, 1)).run(List.of(new AbortedTransaction(42, 0)), batches, record -> visited.add(record.offset()));
+        new BatchScan(new Position(2, 1))
+                .run(List.of(new AbortedTransaction(42, 0)), batches, record -> visited.add(record.offset()));
 
         assertThat(visited).containsExactly(2L);
     }

@@ -24,7 +24,8 @@ record OneReader(
         Position at = from;
         while (chunks.size() < maxChunks) {
             Reader reader = new Reader(view, at, grant);
-            Pass pass = BacklogDecoder.decode(partition, Set.of(reader), at, List.of(new Excerpt(at, aborted, batches)));
+            Pass pass =
+                    BacklogDecoder.decode(partition, Set.of(reader), at, List.of(new Excerpt(at, aborted, batches)));
             Chunk<Buffer> chunk = pass.chunks().get(reader);
             if (chunk == null) {
                 break;

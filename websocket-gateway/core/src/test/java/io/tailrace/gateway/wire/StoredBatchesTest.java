@@ -194,8 +194,7 @@ final class StoredBatchesTest {
     void aBatchBeforeThePositionDoesNotMoveIt() {
         Reader reader = new Reader(View.STORED, Position.at(5), PLENTY);
 
-        BacklogDecoder.Pass pass =
-                decodeTogether(List.of(reader), reader.from(), List.of(), batch(0, 7, 5));
+        BacklogDecoder.Pass pass = decodeTogether(List.of(reader), reader.from(), List.of(), batch(0, 7, 5));
 
         assertThat(pass.next()).isEqualTo(Position.at(5));
         assertThat(pass.chunks()).isEmpty();
@@ -213,7 +212,8 @@ final class StoredBatchesTest {
         Reader unsure = new Reader(View.STORED, Position.at(16), PLENTY);
         Reader behind = new Reader(View.STORED, Position.at(17), PLENTY);
 
-        BacklogDecoder.Pass pass = decodeTogether(List.of(behind, first, inside, atABorder, inAHole, ofAnotherLog, likewise, unsure),
+        BacklogDecoder.Pass pass = decodeTogether(
+                List.of(behind, first, inside, atABorder, inAHole, ofAnotherLog, likewise, unsure),
                 first.from(),
                 List.of(),
                 log);
@@ -329,16 +329,15 @@ final class StoredBatchesTest {
         return alone(log, from, grant, List.of());
     }
 
-    private static BacklogDecoder.Pass decodeTogether(List<Reader> readers, Position from, List<AbortedTransaction> aborted, ByteBuffer log) {
+    private static BacklogDecoder.Pass decodeTogether(
+            List<Reader> readers, Position from, List<AbortedTransaction> aborted, ByteBuffer log) {
         return BacklogDecoder.decode(PARTITION, readers, from, List.of(new Excerpt(from, aborted, log)));
     }
 
     private static Chunk<Buffer> alone(
             ByteBuffer log, Position from, Credit.Grant grant, List<AbortedTransaction> aborted) {
         Reader reader = new Reader(View.STORED, from, grant);
-        return decodeTogether(List.of(reader), from, aborted, log)
-                .chunks()
-                .get(reader);
+        return decodeTogether(List.of(reader), from, aborted, log).chunks().get(reader);
     }
 
     private static Pass pass(List<View> views, ByteBuffer log, Position from, Credit.Grant chunk) {

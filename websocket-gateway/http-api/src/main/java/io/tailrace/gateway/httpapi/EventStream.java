@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
-import io.tailrace.gateway.session.Partitions;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Grant;
 import io.tailrace.gateway.access.Visitor;
@@ -19,6 +18,7 @@ import io.tailrace.gateway.session.GapReason;
 import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.Pace;
 import io.tailrace.gateway.session.PartitionState;
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ResumeToken;
 import io.tailrace.gateway.subscription.Outlet;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
-import io.tailrace.gateway.session.Partitions;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.UserRates;
 import io.tailrace.gateway.access.Visitor;
@@ -23,6 +22,7 @@ import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.From;
 import io.tailrace.gateway.session.NewRecord;
 import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.StartPoint;
 import io.tailrace.gateway.websocket.SocketPresence;
 import io.tailrace.gateway.wire.BadFrameException;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
-import io.tailrace.gateway.session.Partitions;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -21,6 +20,7 @@ import io.tailrace.gateway.search.SearchRequest;
 import io.tailrace.gateway.search.SearchScan;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.StartPoint;
 import io.tailrace.gateway.session.SubscriptionEvent;
 import io.tailrace.gateway.wire.Range;
