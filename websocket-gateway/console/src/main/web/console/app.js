@@ -38,7 +38,7 @@ const NAV = [
   ['overview', 'Overview', '#/', 'o'],
   ['topics', 'Topics', '#/topics', 't'],
   ['groups', 'Groups', '#/groups', 'g'],
-  ['pages', 'Pages', '#/pages', 'p'],
+  ['pages', 'Browsers', '#/pages', 'p'],
   ['schemas', 'Schemas', '#/schemas', 'r'],
   ['access', 'Access', '#/access', 'a'],
   ['settings', 'Settings', '#/settings', 's'],

@@ -12,12 +12,12 @@ import { visible } from './values.js';
 const EVERY_MS = 3_000;
 
 export async function audience(page) {
-  page.trail(['Pages']);
+  page.trail(['Browsers']);
   const gaps = h('div', { role: 'status' });
   const tiles = h('div', { class: 'tiles' });
   const topics = h('section', { class: 'card flush' });
   const rejections = h('div');
-  put(page.main, h('div', { class: 'toolbar' }, h('h1', null, 'Pages')), gaps, tiles, topics, may('describe') && connections(page), rejections);
+  put(page.main, h('div', { class: 'toolbar' }, h('h1', null, 'Browsers')), gaps, tiles, topics, may('describe') && connections(page), rejections);
 
   page.every(EVERY_MS, async () => {
     const found = await api('pages', { signal: page.signal });
@@ -31,7 +31,7 @@ export async function audience(page) {
       seesCluster && tile('Rejected tokens', count(found.rejectedTokens), 'since the nodes started', found.rejectedTokens > 0 && 'warn'));
     refresh(topics, found.topics.length > 0
       ? table('Subscribed topics', [['Topic'], ['Subscriptions', 'number'], ['Present', 'number']], found.topics.map((one) => [topicLink(one.topic), count(one.subscriptions), count(one.present)]))
-      : empty('No page is subscribed', h('p', { class: 'muted' }, 'Pages appear that read a topic with client.js, a WebSocket or server-sent events.')));
+      : empty('No browser is subscribed', h('p', { class: 'muted' }, 'Browsers appear here when they read a topic with client.js, a WebSocket or server-sent events.')));
     refresh(rejections, found.rejections?.length > 0 && h('section', { class: 'card flush' },
       table('Last rejected tokens', [['Time'], ['User', 'clip'], ['Address', 'minor'], ['Node', 'number minor'], ['Reason']], found.rejections.map((one) => [time(one.at), claimed(one), one.host, one.node, one.reason]))));
   });
@@ -43,14 +43,14 @@ export function audienceOf(page, topic) {
   page.every(EVERY_MS, async () => {
     const found = await api('pages', { signal: page.signal });
     const { subscriptions, present } = found.topics.find((one) => one.topic === topic) ?? {};
-    refresh(line, subscriptions > 0 && h('p', { class: 'why' }, h('a', { href: '#/pages' }, 'Pages'),
+    refresh(line, subscriptions > 0 && h('p', { class: 'why' }, h('a', { href: '#/pages' }, 'Browsers'),
       ` have ${count(subscriptions)} ${plural(subscriptions, 'subscription')} to this topic`, present > 0 ? `, and ${count(present)} present.` : '.'), unreached(found));
   });
   return line;
 }
 
 function unreached({ unreached: nodes }) {
-  return nodes.length > 0 && h('p', { class: 'why' }, badge('partial', 'warn'), ` The pages of ${plural(nodes.length, 'node')} ${nodes.join(', ')} are missing: no answer, or an earlier release.`);
+  return nodes.length > 0 && h('p', { class: 'why' }, badge('partial', 'warn'), ` The browsers of ${plural(nodes.length, 'node')} ${nodes.join(', ')} are missing: no answer, or an earlier release.`);
 }
 
 /** Anyone can write a name into a token whose signature is wrong. The mark comes first, so that a long name cannot hide it. */

@@ -88,7 +88,7 @@ function disconnect({ user, principal, issuer }, reload) {
   const revoke = h('input', { type: 'checkbox', name: 'revoke' });
   ask({
     title: `Disconnect ${user}`,
-    text: `Closes the connections of this user (as ${principal}) on all nodes. Pages reconnect while their token or password is valid.`,
+    text: `Closes the connections of this user (as ${principal}) on all nodes. Browsers reconnect while their token or password is valid.`,
     fields: issuer ? [h('label', { class: 'check' }, revoke, `Also revoke the tokens that the user has now from ${issuer}`)] : [],
     action: 'Disconnect',
     kind: 'danger',

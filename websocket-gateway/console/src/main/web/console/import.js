@@ -20,7 +20,7 @@ const BYTES_AT_ONCE = 8 * 1024 * 1024;
 /** The gateway's limit for one message, less some room for the other fields of a frame. */
 const MAX_FRAME_BYTES = 2 * 1024 * 1024 - 1024;
 
-const FORMATS = [['', 'as it looks'], ['csv', 'a table'], ['json', 'JSON'], ['lines', 'lines of text']];
+const FORMATS = [['', 'detect'], ['csv', 'a table'], ['json', 'JSON'], ['lines', 'lines of text']];
 const SEPARATORS = [['', 'detected'], [',', 'comma'], [';', 'semicolon'], ['\t', 'tab'], ['|', 'bar']];
 const ENCODINGS = [
   ['', 'detected'], ['utf-8', 'UTF-8'], ['utf-16le', 'UTF-16'], ['windows-1252', 'Western (Windows-1252)'], ['windows-1250', 'Central European (Windows-1250)'],

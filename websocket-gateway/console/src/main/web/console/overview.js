@@ -195,7 +195,7 @@ function nodeTiles(cluster, pages, states) {
       cluster.offlinePartitions ? 'bad' : cluster.underReplicatedPartitions ? 'warn' : 'good'),
     tile('Stored', size(cluster.bytes), cluster.brokers.length > 1 ? 'in the logs of all nodes' : 'in logs'),
     tile('Connections', last ? short(last[4]) : '–', 'Kafka clients now'),
-    tile('Pages', pages ? short(pages.connections) : '–', h('a', { href: '#/pages' }, pages?.unreached.length > 0 ? 'on some nodes' : 'connected now')),
+    tile('Browsers', pages ? short(pages.connections) : '–', h('a', { href: '#/pages' }, pages?.unreached.length > 0 ? 'on some nodes' : 'connected now')),
     tile('Up', duration(Date.now() - startedMs), `node ${node}`),
   ];
 }

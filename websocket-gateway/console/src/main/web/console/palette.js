@@ -9,7 +9,7 @@ const PAGES = [
   ['overview', 'Overview', '#/'],
   ['topics', 'Topics', '#/topics'],
   ['groups', 'Groups', '#/groups'],
-  ['pages', 'Pages', '#/pages'],
+  ['pages', 'Browsers', '#/pages'],
   ['schemas', 'Schemas', '#/schemas'],
   ['access', 'Access', '#/access'],
   ['settings', 'Settings', '#/settings'],

@@ -75,7 +75,7 @@ function details(record, { topic, shown, again }) {
   const fullAs = (as) => full(partOf(record, 'value', as), as, shown.schema);
   const value = h('div', null, fullAs(shown.value));
   const formats = h('select', { 'aria-label': 'Show the value as', onchange: () => put(value, fullAs(formats.value)) },
-    FORMATS.map(([id, title]) => h('option', { value: id, selected: id === shown.value }, id !== 'auto' ? title : record.decoded?.value?.json ? 'by its schema' : 'as it looks')));
+    FORMATS.map(([id, title]) => h('option', { value: id, selected: id === shown.value }, id !== 'auto' ? title : record.decoded?.value?.json ? 'by its schema' : 'detect')));
   const text = () => {
     const { text: it } = read(partOf(record, 'value', formats.value), formats.value, shown.schema);
     return it === null ? hex(bytesOf(record.value)) : isJson(it) ? pretty(it) : it;

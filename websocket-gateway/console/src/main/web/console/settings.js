@@ -28,7 +28,7 @@ export async function settingsPage(page) {
         row('Times', choice('Times', [['local', 'Local'], ['utc', 'UTC']], settings.time, (value) => set('time', value))),
         row('Rows', choice('Rows', [['comfortable', 'Roomy'], ['compact', 'Dense']], settings.density, (value) => set('density', value))),
         h('h3', { class: 'keys-title' }, 'Keys'),
-        h('dl', { class: 'keys' }, [['Ctrl K', 'jump anywhere'], ['/', 'search'], ['g o', 'overview'], ['g t', 'topics'], ['g g', 'groups'], ['g p', 'pages'], ['g r', 'schemas'], ['g a', 'access'], ['c', 'create, produce'], ['Space', 'open a record']].map(([key, what]) => [h('dt', null, key.split(' ').map((one) => h('kbd', null, one))), h('dd', null, what)]))),
+        h('dl', { class: 'keys' }, [['Ctrl K', 'jump anywhere'], ['/', 'search'], ['g o', 'overview'], ['g t', 'topics'], ['g g', 'groups'], ['g p', 'browsers'], ['g r', 'schemas'], ['g a', 'access'], ['c', 'create, produce'], ['Space', 'open a record']].map(([key, what]) => [h('dt', null, key.split(' ').map((one) => h('kbd', null, one))), h('dd', null, what)]))),
       h('section', { class: 'card' }, h('header', null, h('h2', null, 'For programs')),
         may('describe') && row('Cluster id', clusterId),
         row('JSON API', h('a', { href: 'openapi.json', target: '_blank' }, 'openapi.json')),

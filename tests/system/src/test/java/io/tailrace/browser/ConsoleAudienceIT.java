@@ -108,17 +108,17 @@ final class ConsoleAudienceIT {
             stranger.next("err");
 
             browser.open(web(1));
-            browser.until("the tile", () -> browser.shows("Pages 2 connected now"));
+            browser.until("the tile", () -> browser.shows("Browsers 2 connected now"));
             browser.named("a", "connected now").click();
             browser.until("the topic", () -> browser.shows("chat 2 1"));
             browser.until("the token", () -> browser.shows("127.0.0.1 3 the token is not one of this cluster"));
             assertThat(browser.barriers()).isEmpty();
             browser.picture("pages");
             browser.open(web(1) + "#/topics/chat/consumers");
-            browser.until("the line", () -> browser.shows("Pages have 2 subscriptions to this topic, and 1 present."));
+            browser.until("the line", () -> browser.shows("Browsers have 2 subscriptions to this topic, and 1 present."));
         }
         browser.open(web(2) + "#/pages");
-        browser.until("that they have gone", () -> browser.shows("No page is subscribed"));
+        browser.until("that they have gone", () -> browser.shows("No browser is subscribed"));
     }
 
     /** Returns a token from node 1 or 2. They have no login, and accept each other's tokens. */
