@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The shipped file documents every key there is, with the defaults that the code has. */
+/** The shipped file and the manual document every key, with the defaults that the code has. */
 class ConfFileTest {
 
     private static final int WIDTH = 110;
@@ -18,6 +18,13 @@ class ConfFileTest {
     @Test
     void documentsEveryKeyWithItsDefault() throws IOException {
         Golden.assertFile("conf/tailrace.properties", render());
+    }
+
+    @Test
+    void theManualHasEveryKeyOfNodesTopicsAndGroups() throws IOException {
+        Golden.assertFile("docs/reference/configuration.md", ConfigReference.nodeKeys());
+        Golden.assertFile("docs/reference/topic-configs.md", ConfigReference.topicKeys());
+        Golden.assertFile("docs/reference/group-configs.md", ConfigReference.groupKeys());
     }
 
     @Test
