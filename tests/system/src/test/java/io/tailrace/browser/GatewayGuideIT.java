@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Follows the first example of docs/guides/gateway.md with a real nginx, and then chats in its page. */
+/** Follows docs/guides/chat.md with a real nginx, and then chats in two browsers. */
 @Timeout(400)
 @Tag("browser")
 final class GatewayGuideIT {
@@ -33,13 +33,13 @@ final class GatewayGuideIT {
 
     @Test
     void leadsFromNothingToAPrivateChatBehindAProxy() throws Exception {
-        try (Guide guide = Guide.open("guides/gateway.md")) {
+        try (Guide guide = Guide.open("guides/chat.md")) {
             guide.run("PATH=$PATH:/usr/sbin");
             assumeFalse(guide.run("command -v nginx || true").isBlank(), "nginx is not installed");
             try {
-                guide.follow("## A private chat behind a proxy");
+                guide.follow("## Build the chat");
                 chat(guide);
-                guide.follow("## End users");
+                guide.follow("## Give a user more topics");
             } finally {
                 if (Files.exists(guide.dir().resolve("nginx.pid"))) {
                     guide.run("kill $(cat nginx.pid)"); // it has left the shell's processes

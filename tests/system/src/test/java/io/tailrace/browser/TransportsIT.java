@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs one set of pages by WebSocket and by the fallback, behind nginx with the configuration of docs/guides/gateway.md.
+ * Runs one set of pages by WebSocket and by the fallback, behind nginx with the configuration of docs/guides/chat.md.
  * Without the socket's route, that configuration stands for a network that blocks WebSockets.
  */
 @Timeout(240)
@@ -86,7 +86,7 @@ final class TransportsIT {
         backend.start();
 
         Matcher printed = Pattern.compile("(?s)cat > nginx.conf << 'END'\n(.*?)\nEND\n")
-                .matcher(Files.readString(Golden.REPOSITORY.resolve("docs/guides/gateway.md")));
+                .matcher(Files.readString(Golden.REPOSITORY.resolve("docs/guides/chat.md")));
         assertThat(printed.find()).isTrue();
         Map<String, String> guides = new LinkedHashMap<>();
         guides.put(printed.group(1), "");
