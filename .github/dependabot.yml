@@ -16,6 +16,12 @@ updates:
       - tests/system/src/test/resources/foreign-clients/go
       - tests/system/src/test/resources/foreign-clients/schemas
     schedule: { interval: monthly }
+  - package-ecosystem: pip
+    directory: docs/site
+    schedule: { interval: monthly }
+    groups:
+      site:
+        patterns: ['*']
   - package-ecosystem: docker
     directory: conf/container
     schedule: { interval: weekly }
