@@ -115,7 +115,8 @@ final class ConsoleAudienceIT {
             assertThat(browser.barriers()).isEmpty();
             browser.picture("pages");
             browser.open(web(1) + "#/topics/chat/consumers");
-            browser.until("the line", () -> browser.shows("Browsers have 2 subscriptions to this topic, and 1 present."));
+            browser.until(
+                    "the line", () -> browser.shows("Browsers have 2 subscriptions to this topic, and 1 present."));
         }
         browser.open(web(2) + "#/pages");
         browser.until("that they have gone", () -> browser.shows("No browser is subscribed"));

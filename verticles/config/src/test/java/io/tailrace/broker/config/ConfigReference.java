@@ -90,7 +90,11 @@ final class ConfigReference {
     private static String entry(String level, String name, String doc, String fallback, String allowed) {
         return "\n%s `%s`\n\n%s\n\n- Default: %s\n- Value: %s\n"
                 .formatted(
-                        level, name, escape(doc), fallback.isEmpty() ? "not set" : "`" + fallback + "`", escape(inWords(allowed)));
+                        level,
+                        name,
+                        escape(doc),
+                        fallback.isEmpty() ? "not set" : "`" + fallback + "`",
+                        escape(inWords(allowed)));
     }
 
     private static String nodeKeysOf(ConfigSchema schema, ConfigKey key) {
