@@ -172,6 +172,11 @@ final class HealthDeployment implements HealthSources {
     }
 
     @Override
+    public long syncMs() {
+        return metadata.detector().syncMs();
+    }
+
+    @Override
     public long term() {
         return metadata.detector().term();
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import io.tailrace.protocol.health.SlowDisks;
+import java.util.stream.LongStream;
+import java.util.Objects;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.controller.scaling.StoppingNodes;
 import io.tailrace.cluster.metadata.BrokerImage;
@@ -34,12 +37,6 @@ import java.util.stream.Stream;
 final class Demotions {
 
     static final long PERIOD_MS = 10_000;
-
-    /** A disk that syncs faster than this is not slow, whatever the others do. */
-    private static final long MIN_SLOW_MS = 100;
-
-    /** A slow disk takes this many times as long as the slowest other one. */
-    private static final int SLOW_FACTOR = 5;
 
     /** A demoted node's latency counts this many times, so that a disk near the limit does not come and go. */
     private static final int HYSTERESIS = 2;
@@ -149,13 +146,12 @@ final class Demotions {
 
     private boolean isSlow(int node, List<Integer> nodes, int weight) {
         NodeHealth health = reports.get(node);
-        if (health == null || weight * health.diskMs() < MIN_SLOW_MS || nodes.size() < 2) {
-            return false;
-        }
-        return nodes.stream().filter(it -> it != node).allMatch(it -> {
-            NodeHealth other = reports.get(it);
-            return other == null || weight * health.diskMs() >= SLOW_FACTOR * other.diskMs();
-        });
+        LongStream othersMs = nodes.stream()
+                .filter(it -> it != node)
+                .map(reports::get)
+                .filter(Objects::nonNull)
+                .mapToLong(NodeHealth::diskMs);
+        return health != null && nodes.size() >= 2 && SlowDisks.isSlow(weight * health.diskMs(), othersMs);
     }
 
     /** Returns true if each check for {@link #PERIOD_MS} has named this node. */

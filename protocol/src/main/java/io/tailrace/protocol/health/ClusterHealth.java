@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.protocol.health;
 
+import java.util.stream.LongStream;
 import static io.tailrace.protocol.health.ProblemCode.DISK_HUNG;
 import static io.tailrace.protocol.health.ProblemCode.DISK_SLOW;
 import static io.tailrace.protocol.health.ProblemCode.LINK_BROKEN;
@@ -32,6 +33,7 @@ public final class ClusterHealth {
 
     private final SortedMap<Integer, NodeReport> reports = new TreeMap<>();
     private final NodeReport view;
+    private final List<Integer> demoted;
     private final Map<String, Problem> problems = new HashMap<>();
 
     /** @param responses at least one must {@linkplain NodeReport#hasView have a view} */
@@ -54,6 +56,10 @@ public final class ClusterHealth {
                 .flatMap(report -> report.problems().stream())
                 .forEach(seen -> problems.computeIfPresent(seen.key(), (key, it) -> combine(it, seen)));
         view.nodes().forEach(this::keepCause);
+        demoted = view.nodes().stream()
+                .filter(node -> has(node, DISK_SLOW) || has(node, LINK_BROKEN))
+                .toList();
+        reports.values().forEach(this::checkDisk);
         checkMajority();
     }
 
@@ -82,6 +88,21 @@ public final class ClusterHealth {
         }
         if (knowsCause) {
             problems.values().removeIf(it -> it.node() == node && it.is(NODE_DOWN));
+        }
+    }
+
+    /** Reports a slow disk whose node is not demoted, because that takes time or is turned off. */
+    private void checkDisk(NodeReport report) {
+        int node = report.nodeId();
+        long[] othersMs = reports.values().stream()
+                .filter(it -> it.nodeId() != node && it.hasView())
+                .mapToLong(NodeReport::syncMs)
+                .toArray();
+        if (othersMs.length > 0 && !has(node, DISK_HUNG) && SlowDisks.isSlow(report.syncMs(), LongStream.of(othersMs))) {
+            add(DISK_SLOW.at(
+                    node,
+                    "node " + node + " has a disk that is far slower than those of the other nodes (a sync takes "
+                            + report.syncMs() + " ms)"));
         }
     }
 
@@ -153,7 +174,7 @@ public final class ClusterHealth {
             return "no controller";
         } else if (view.fenced().contains(node)) {
             return has(node, NODE_STOPPED) ? "stopped" : "down";
-        } else if (has(node, DISK_SLOW) || has(node, LINK_BROKEN)) {
+        } else if (demoted.contains(node)) {
             return "demoted";
         }
         return report == null ? "unreachable" : "up";

@@ -10,6 +10,7 @@ import java.util.List;
  * @param ageMs 0 if its metadata is current, or else the time since it last knew that
  * @param nodes the nodes that should run
  * @param fenced those of them that the controller has fenced
+ * @param syncMs the typical duration of a sync on its disks, or 0 if it does not measure that
  */
 public record NodeReport(
         int nodeId,
@@ -19,13 +20,14 @@ public record NodeReport(
         List<Integer> voters,
         List<Integer> nodes,
         List<Integer> fenced,
+        long syncMs,
         List<Problem> problems) {
 
     /** Returns the report for a node that responds, but does not know the request. */
     public static NodeReport ofEarlierRelease(int nodeId) {
         Problem unknown = ProblemCode.HEALTH_UNKNOWN.at(
                 nodeId, "node " + nodeId + " runs an earlier release, which does not report its health");
-        return new NodeReport(nodeId, -1, 0, -1, List.of(), List.of(), List.of(), List.of(unknown));
+        return new NodeReport(nodeId, -1, 0, -1, List.of(), List.of(), List.of(), 0, List.of(unknown));
     }
 
     public boolean hasView() {
@@ -38,7 +40,7 @@ public record NodeReport(
 
     String encode() {
         return Fields.join(
-                nodeId, version, ageMs, controllerId, Fields.list(voters), Fields.list(nodes), Fields.list(fenced));
+                nodeId, version, ageMs, controllerId, Fields.list(voters), Fields.list(nodes), Fields.list(fenced), syncMs);
     }
 
     static NodeReport decode(String line, List<Problem> problems) {
@@ -51,6 +53,7 @@ public record NodeReport(
                 in.integers(),
                 in.integers(),
                 in.integers(),
+                in.number(),
                 List.copyOf(problems));
     }
 }

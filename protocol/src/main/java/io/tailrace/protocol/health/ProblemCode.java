@@ -55,7 +55,7 @@ public enum ProblemCode {
             "Run tailrace backup status for the cause."),
     DISK_SLOW(
             WARNING,
-            "Other nodes lead its partitions, and producers do not wait for it.",
+            "Producers wait for the node until it is demoted. Then other nodes lead its partitions.",
             "Check the volume's limits and its other users."),
     LINK_BROKEN(
             WARNING,

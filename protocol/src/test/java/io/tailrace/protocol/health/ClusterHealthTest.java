@@ -76,6 +76,14 @@ class ClusterHealthTest {
     }
 
     @Test
+    void aSlowDiskIsNamedBeforeItsNodeIsDemoted() {
+        ClusterHealth health = health(syncing(1, 5), syncing(2, 40), syncing(3, 200));
+        assertThat(keys(health)).containsExactly("disk-slow@3");
+        assertThat(health.states()).containsEntry(3, "up");
+        assertThat(keys(health(syncing(1, 5), syncing(2, 50), syncing(3, 200)))).isEmpty();
+    }
+
+    @Test
     void aNodeOfAnEarlierReleaseIsUpButNotKnownToBeHealthy() {
         ClusterHealth health = health(current(1), NodeReport.ofEarlierRelease(2), current(3));
         assertThat(keys(health)).containsExactly("health-unknown@2");
@@ -105,10 +113,14 @@ class ClusterHealthTest {
     }
 
     private static NodeReport current(int node, Problem... problems) {
-        return new NodeReport(node, 20, 0, 1, ALL, ALL, List.of(), List.of(problems));
+        return new NodeReport(node, 20, 0, 1, ALL, ALL, List.of(), 0, List.of(problems));
+    }
+
+    private static NodeReport syncing(int node, long syncMs) {
+        return new NodeReport(node, 20, 0, 1, ALL, ALL, List.of(), syncMs, List.of());
     }
 
     private static NodeReport stale(int node, Problem... problems) {
-        return new NodeReport(node, 10, 9_000, 1, ALL, ALL, List.of(), List.of(problems));
+        return new NodeReport(node, 10, 9_000, 1, ALL, ALL, List.of(), 30, List.of(problems));
     }
 }

@@ -247,6 +247,11 @@ public final class FailureDetector implements Lease {
         return isLost() && (hasHeld || isWithdrawn || ageMs >= FIRST_LEASE_MS) ? ageMs : 0;
     }
 
+    /** Returns the median duration of the last disk probes. */
+    public long syncMs() {
+        return diskMs;
+    }
+
     /** Returns the term of the metadata log. */
     public long term() {
         return log.term();

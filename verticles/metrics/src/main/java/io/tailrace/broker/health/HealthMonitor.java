@@ -215,6 +215,7 @@ public final class HealthMonitor {
                 voters.stream().sorted().toList(),
                 nodes.stream().map(BrokerImage::id).toList(),
                 nodes.stream().filter(BrokerImage::fenced).map(BrokerImage::id).toList(),
+                sources.syncMs(),
                 problems);
     }
 

@@ -17,6 +17,9 @@ public interface HealthSources {
     /** Returns 0 while the node's metadata is known to be current, or else the time since it last was. */
     long metadataAgeMs();
 
+    /** Returns the typical duration of a sync, or 0 if the node does not measure it. */
+    long syncMs();
+
     /** Returns the term of the metadata log. */
     long term();
 
