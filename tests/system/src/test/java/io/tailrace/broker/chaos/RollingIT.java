@@ -48,7 +48,7 @@ class RollingIT {
     private static final int PARTITIONS_OF_A_TOPIC = 100;
     private static final int LEAVING = 1;
     private static final String THROTTLE_BYTES_PER_SECOND = "20000000";
-    private static final Duration PATIENCE = Duration.ofMinutes(4);
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
     @TempDir
     Path dir;
@@ -67,7 +67,7 @@ class RollingIT {
                 start(node);
             }
             cluster.eventually(
-                    PATIENCE,
+                    TIMEOUT,
                     () -> assertThat(get(admin.describeCluster().nodes())).hasSize(NODES));
             create();
             try (RollingLoad load = new RollingLoad(cluster.bootstrap(), partitions, PER_SECOND)) {
@@ -80,7 +80,7 @@ class RollingIT {
                         "all led by their preferred replicas again",
                         load,
                         () -> cluster.eventually(
-                                PATIENCE, () -> assertThat(described()).allSatisfy(it -> assertThat(it.leader())
+                                TIMEOUT, () -> assertThat(described()).allSatisfy(it -> assertThat(it.leader())
                                         .isEqualTo(it.replicas().getFirst()))));
                 grow(load);
                 shrink(load);
@@ -89,7 +89,7 @@ class RollingIT {
                         "rolling: " + load.acknowledgements() + " records acknowledged and read, none missed");
             }
             cluster.stopTogether(IntStream.rangeClosed(1, NODES + 1).toArray())
-                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             QuietLogs.assertQuiet(cluster);
         }
     }
@@ -134,13 +134,13 @@ class RollingIT {
         int coming = NODES + 1;
         start(coming);
         cluster.eventually(
-                PATIENCE, () -> assertThat(get(admin.describeCluster().nodes())).hasSize(NODES + 1));
+                TIMEOUT, () -> assertThat(get(admin.describeCluster().nodes())).hasSize(NODES + 1));
         Path plan = Files.writeString(dir.resolve("plan.json"), plan(coming));
         try (KafkaTools tools = KafkaTools.start(Golden.REPOSITORY.resolve("verticles/target/kafka-tools"))) {
             timed("node " + coming + " has what node " + LEAVING + " had", load, () -> {
                 String moved = run(tools, plan, "--execute", "--throttle", THROTTLE_BYTES_PER_SECOND);
                 assertThat(moved).contains("Successfully started partition reassignment");
-                cluster.eventually(PATIENCE, () -> assertThat(
+                cluster.eventually(TIMEOUT, () -> assertThat(
                                 get(admin.listPartitionReassignments().reassignments()))
                         .isEmpty());
                 assertThat(run(tools, plan, "--verify")).doesNotContain("still in progress");
@@ -163,10 +163,10 @@ class RollingIT {
     private void shrink(RollingLoad load) throws Exception {
         timed("node " + LEAVING + " taken out", load, () -> {
             cluster.stop(LEAVING);
-            cluster.eventually(PATIENCE, this::assertBundleLacksStoppedNode);
+            cluster.eventually(TIMEOUT, this::assertBundleLacksStoppedNode);
             get(admin.unregisterBroker(LEAVING).all());
             cluster.eventually(
-                    PATIENCE, () -> assertThat(get(admin.describeCluster().nodes()))
+                    TIMEOUT, () -> assertThat(get(admin.describeCluster().nodes()))
                             .extracting(Node::id)
                             .hasSize(NODES)
                             .doesNotContain(LEAVING));
@@ -214,13 +214,13 @@ class RollingIT {
 
     private void awaitWhole() {
         cluster.eventually(
-                PATIENCE, () -> assertThat(described()).hasSize(PARTITIONS).allSatisfy(it -> assertThat(it.isr())
+                TIMEOUT, () -> assertThat(described()).hasSize(PARTITIONS).allSatisfy(it -> assertThat(it.isr())
                         .hasSameSizeAs(it.replicas())));
     }
 
     private void awaitProgress(RollingLoad load) {
         long before = load.acknowledgements();
-        cluster.eventually(PATIENCE, () -> assertThat(load.acknowledgements()).isGreaterThan(before + PER_SECOND));
+        cluster.eventually(TIMEOUT, () -> assertThat(load.acknowledgements()).isGreaterThan(before + PER_SECOND));
         assertThat(load.errors()).isEmpty();
     }
 

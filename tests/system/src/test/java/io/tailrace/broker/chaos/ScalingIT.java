@@ -155,7 +155,7 @@ class ScalingIT {
     /** Needs a minute more than the build has. */
     @Test
     @EnabledIfSystemProperty(named = "tailrace.chaos.megabytes", matches = "\\d+")
-    void onlyWhatALostNodeHadIsCopied() throws Exception {
+    void copiesOnlyTheReplicasOfALostNode() throws Exception {
         try (ClusterProcesses nodes = new ClusterProcesses(dir, NODES);
                 Admin client = nodes.admin(1, 2, 3)) {
             cluster = nodes;
@@ -260,7 +260,7 @@ class ScalingIT {
                 "5",
                 // The grace period must cover the copying, as an operator would set it.
                 "controlled.shutdown.wait.ms",
-                MEGABYTES > 0 ? Long.toString(patience().toMillis()) : "",
+                MEGABYTES > 0 ? Long.toString(timeout().toMillis()) : "",
                 "node.replacement.ms",
                 Integer.toString(REPLACEMENT_MS)));
         settings.addAll(List.of(more));
@@ -284,7 +284,7 @@ class ScalingIT {
         }
     }
 
-    /** Of records that follow what there is. */
+    /** Returns a load whose records follow the existing ones. */
     private RollingLoad load() throws Exception {
         get(admin.alterConsumerGroupOffsets(
                         RollingLoad.GROUP,
@@ -346,7 +346,7 @@ class ScalingIT {
         command.addAll(List.of("scale", Integer.toString(nodes), "-s", cluster.address(1)));
         Process scaling = Command.of(command).start(dir.resolve("scale"));
         try {
-            await().atMost(patience())
+            await().atMost(timeout())
                     .pollInterval(Duration.ofMillis(200))
                     .ignoreExceptions()
                     .until(() -> {
@@ -368,7 +368,7 @@ class ScalingIT {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://localhost:" + http + "/v1/admin/scale"))
                 .header("content-type", "application/json")
                 .POST(HttpRequest.BodyPublishers.ofString("{\"nodes\":" + nodes + "}"))
-                .timeout(patience())
+                .timeout(timeout())
                 .build();
         HttpResponse<String> answer = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
         String removable = IntStream.rangeClosed(nodes + 1, NODES)
@@ -378,11 +378,11 @@ class ScalingIT {
         assertThat(answer.statusCode()).isEqualTo(200);
     }
 
-    private static Duration patience() {
+    private static Duration timeout() {
         return Duration.ofSeconds(120 + MEGABYTES / 10);
     }
 
-    /** A step of the cluster begins: what is copied from now on counts for it. */
+    /** A step of the cluster begins: copies from now on count towards it. */
     private void begin(RollingLoad load) throws Exception {
         if (BASELINE_SECONDS > 0) {
             awaitProgress(load, BASELINE_SECONDS);
@@ -439,7 +439,7 @@ class ScalingIT {
     /** Every partition has as many replicas as it can, up to three, all in sync; each node has its share of replicas and leaders. */
     private void awaitShares(String step, RollingLoad load, Integer... nodes) {
         try {
-            await().atMost(patience())
+            await().atMost(timeout())
                     .pollInterval(Duration.ofMillis(200))
                     .ignoreExceptions()
                     .untilAsserted(() -> assertShares(nodes));

@@ -251,7 +251,7 @@ final class SickEpisode {
         return now;
     }
 
-    /** Returns true when nothing is missing any more. Otherwise reports what is. */
+    /** Returns true when nothing is missing any more. Otherwise reports the unmet condition. */
     private boolean await(String condition, Callable<String> missing) throws InterruptedException {
         long timeoutMs = options.defaultTimeouts() ? 2 * TIMEOUT_MS : TIMEOUT_MS;
         String state = poll(options.mustMaster(fault) ? timeoutMs : timeoutMs / 2, missing);
@@ -261,7 +261,7 @@ final class SickEpisode {
         return state.isEmpty();
     }
 
-    /** Returns the last description of what is missing. Polls often at first, because short times are measured. */
+    /** Returns the last description of the unmet condition. Polls often at first, because short times are measured. */
     private String poll(long timeoutMs, Callable<String> missing) throws InterruptedException {
         long sinceMs = history.nowMs();
         while (true) {

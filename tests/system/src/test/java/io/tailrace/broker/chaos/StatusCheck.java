@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Runs {@code tailrace status} and {@code tailrace events} against a cluster. Checks return what is wrong, or an empty text. */
+/** Runs {@code tailrace status} and {@code tailrace events} against a cluster. Checks return a description of the fault, or an empty text. */
 record StatusCheck(ClusterProcesses cluster) {
 
     record Output(int code, String out, String err) {}

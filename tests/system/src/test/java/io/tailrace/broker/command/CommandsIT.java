@@ -52,7 +52,7 @@ class CommandsIT {
     }
 
     @Test
-    void whatIsWrittenIsPrinted() throws Exception {
+    void consumePrintsProducedRecords() throws Exception {
         done("topics", "create", "greetings", "-p", "2", "-c", "retention.ms=-1");
         Path file = Files.writeString(dir.resolve("lines"), "en:hello\nde:hallo\nen:bye\n");
         done("produce", "greetings", file.toString(), "-K", ":", "-H", "by=test");
@@ -257,7 +257,7 @@ class CommandsIT {
     }
 
     @Test
-    void whatIsNotWrittenIsNoSuccess() throws Exception {
+    void aFailedWriteExitsWithAnError() throws Exception {
         int free = FreePorts.one();
         for (String command : List.of("produce", "consume", "topics")) {
             refused(

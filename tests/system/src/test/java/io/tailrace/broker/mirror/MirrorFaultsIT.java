@@ -246,7 +246,7 @@ final class MirrorFaultsIT {
     }
 
     @Test
-    void theWayBackNamesWhatItLeavesBehind() throws Exception {
+    void theWayBackNamesTheDataThatItLeavesBehind() throws Exception {
         TopicPartition orders = source.topic("orders", 1);
         TopicPartition expired = source.topic("expired", 1);
         source.write(orders, "old", 2);
