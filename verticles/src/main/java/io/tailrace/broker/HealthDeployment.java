@@ -61,6 +61,7 @@ final class HealthDeployment implements HealthSources {
         this.metadata = metadata;
         this.nodes = nodes;
         watch(metadata.detector()::problems);
+        metadata.detector().onChange(this::changed);
         metadata.view().onChange(this::noteRegistration);
     }
 
@@ -105,10 +106,18 @@ final class HealthDeployment implements HealthSources {
                         Objects.requireNonNullElseGet(registration, this::now),
                         config.metadata().dir())
                 .onSuccess(started -> {
-                    metadata.detector().onChange(started::changed);
                     queries = new HealthQueries(vertx, nodeId, metadata.view(), nodes, this, started);
                     monitor = started;
+                    changed();
                 });
+    }
+
+    /** Checks soon, so that a short problem gets its events too. */
+    void changed() {
+        HealthMonitor running = monitor;
+        if (running != null) {
+            running.changed();
+        }
     }
 
     void stopping() {

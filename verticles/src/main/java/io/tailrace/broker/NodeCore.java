@@ -268,6 +268,7 @@ public final class NodeCore {
                 metrics.logs(),
                 broken::tryComplete,
                 metadata::logLost,
+                health::changed,
                 metadata.controller(),
                 metadata.incarnationId(),
                 metadata.lease(),

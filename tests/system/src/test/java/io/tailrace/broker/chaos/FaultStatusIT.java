@@ -35,7 +35,6 @@ class FaultStatusIT {
     private static final String TOPIC = "steady";
     private static final String FLOODED = "flooded";
     private static final long TIMEOUT_MS = 60_000;
-    private static final Duration FLOOD_TIME = Duration.ofSeconds(25);
 
     /** The scrub finds damage at once, and retention keeps a flood within the disks. */
     private static final String[] SETTINGS = {
@@ -59,7 +58,7 @@ class FaultStatusIT {
             List<Integer> suspects,
             List<Integer> reachable) {}
 
-    private final List<FutureTask<?>> floods = new ArrayList<>();
+    private final List<Flood> floods = new ArrayList<>();
     private RootSite site;
     private ClusterProcesses cluster;
     private ClusterView view;
@@ -256,10 +255,12 @@ class FaultStatusIT {
     }
 
     private void flood() {
-        floods.add(inBackground(() -> {
-            new Flood().run(cluster.bootstrap(), FLOODED, 12, Long.MAX_VALUE, FLOOD_TIME);
-            return FLOODED;
-        }));
+        Flood flood = new Flood();
+        floods.add(flood);
+        inBackground(() -> {
+            flood.run(cluster.bootstrap(), FLOODED, 12, Long.MAX_VALUE, Duration.ofMillis(TIMEOUT_MS));
+            return flood;
+        });
     }
 
     private void cut(int node, List<Integer> others) {
@@ -278,7 +279,7 @@ class FaultStatusIT {
         Path segment =
                 referee.retry("a segment is closed", () -> SegmentCorruption.closedSegments(cluster.data(node), TOPIC)
                         .getFirst());
-        cluster.kill(node);
+        cluster.stop(node); // after a kill, the journal could restore the bytes
         SegmentCorruption damage = SegmentCorruption.spoil(segment, new Random(1));
         start(List.of(node));
         referee.await("the damage is repaired", () -> damage.isGone() ? "" : damage.toString());
@@ -300,9 +301,8 @@ class FaultStatusIT {
             cluster.resume(node);
         }
         start(NODES);
-        while (!floods.isEmpty()) {
-            floods.removeFirst().get();
-        }
+        floods.forEach(Flood::abort);
+        floods.clear();
         referee.await("the cluster is whole", () -> view.isWhole() ? "" : view.describe() + " ");
     }
 }

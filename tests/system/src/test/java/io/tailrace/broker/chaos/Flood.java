@@ -26,6 +26,7 @@ final class Flood {
 
     private final AtomicLong acknowledged = new AtomicLong();
     private final Queue<Exception> errors = new ConcurrentLinkedQueue<>();
+    private final Queue<KafkaProducer<?, ?>> running = new ConcurrentLinkedQueue<>();
 
     /** Returns a topic with three replicas that frees its disk space soon. */
     static NewTopic topic(String name) {
@@ -62,6 +63,7 @@ final class Flood {
                 "delivery.timeout.ms", 300_000);
         try (KafkaProducer<byte[], byte[]> producer =
                 new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+            running.add(producer);
             for (long n = remaining.decrementAndGet();
                     n >= 0 && System.nanoTime() - deadlineNanos < 0;
                     n = remaining.decrementAndGet()) {
@@ -73,9 +75,14 @@ final class Flood {
                     }
                 });
             }
-        } catch (KafkaException e) {
+        } catch (KafkaException | IllegalStateException e) {
             errors.add(e);
         }
+    }
+
+    /** Closes the producers at once, which fails the records that they hold. */
+    void abort() {
+        running.forEach(producer -> producer.close(Duration.ZERO));
     }
 
     long acknowledged() {

@@ -112,6 +112,7 @@ final class TestNode implements AutoCloseable {
                     throw new AssertionError("node " + id, broken);
                 },
                 () -> {},
+                () -> {},
                 controller,
                 incarnation,
                 () -> hasLease,

@@ -38,12 +38,14 @@ final class FailureReports {
     private final Context shard;
     private final ControllerClient controller;
     private final int nodeId;
+    private final Runnable onCorruption;
     private final LogHoles holes = new LogHoles();
     private boolean inFlight;
     private volatile Set<TopicPartition> corrupt = Set.of();
     private volatile List<Path> offline = List.of();
 
-    FailureReports(Context shard, ControllerClient controller, int nodeId) {
+    FailureReports(Context shard, ControllerClient controller, int nodeId, Runnable onCorruption) {
+        this.onCorruption = onCorruption;
         this.shard = shard;
         this.controller = controller;
         this.nodeId = nodeId;
@@ -112,7 +114,11 @@ final class FailureReports {
                         partition);
             }
         }
+        boolean hasMore = !corrupt.containsAll(corruptNow);
         corrupt = corruptNow;
+        if (hasMore) {
+            onCorruption.run();
+        }
         if (!failed.isEmpty()) {
             LOG.warn(
                     "{} replicas on this node have failed or have no room; the controller is asked to rely on others",

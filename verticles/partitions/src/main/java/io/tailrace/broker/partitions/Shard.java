@@ -138,7 +138,7 @@ final class Shard implements ReadPipeline.Host {
         proposals = new IsrProposals(context, deps.controller(), settings.nodeId());
         leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters(), deps.lease());
         reads = new Reads(replies, leaders, parked, reader, windows, settings.followersServe());
-        failures = new FailureReports(context, deps.controller(), settings.nodeId());
+        failures = new FailureReports(context, deps.controller(), settings.nodeId(), deps.onCorruption());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, settings.followersServe());
         followers = new Followers(replies, touched, parked, pages, new FollowerWindow(settings.nodeId()));
         replicas = NodeChannel.withBuffers(

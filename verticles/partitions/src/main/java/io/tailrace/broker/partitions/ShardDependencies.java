@@ -22,6 +22,7 @@ import org.apache.kafka.common.Uuid;
  * @param meters the shard's metrics
  * @param onLogLost called from a shard's thread when a log went offline: acknowledged records may be missing from this
  *     node's disks
+ * @param onCorruption called from a shard's thread when it finds a corrupt log, whose repair may take only a moment
  * @param onBroken called from a shard's thread, with the reason, when the node must stop: no log directory is left, or
  *     the shard met a bug
  */
@@ -33,6 +34,7 @@ public record ShardDependencies(
         LogMetrics meters,
         Consumer<Throwable> onBroken,
         Runnable onLogLost,
+        Runnable onCorruption,
         ControllerClient controller,
         Uuid incarnationId,
         Lease lease,
