@@ -140,6 +140,7 @@ async function show({ place = 0 } = {}) {
         warned ??= h('div', { class: 'banner', role: 'alert' });
         refresh(warned, why);
         if (!warned.isConnected) main.prepend(warned);
+        hideRepeatedBanners();
       };
       const run = async () => {
         clearTimeout(timer);
@@ -149,6 +150,7 @@ async function show({ place = 0 } = {}) {
           try {
             await work();
             warned?.remove();
+            hideRepeatedBanners();
             done = once;
           } catch (failure) {
             warn(failure.message, failure.status === 0 && '; trying again');
@@ -186,6 +188,15 @@ async function show({ place = 0 } = {}) {
     title.focus({ preventScroll: true });
   }
   arrived = true;
+}
+
+/** The parts of a page ask on their own, and mostly fail for the same reason. */
+function hideRepeatedBanners() {
+  const seen = new Set();
+  for (const banner of main.querySelectorAll(':scope > .banner[role=alert]')) {
+    banner.hidden = seen.has(banner.textContent);
+    seen.add(banner.textContent);
+  }
 }
 
 /** Restores the scroll position as soon as the page is long enough, unless the user scrolls first. */
@@ -231,8 +242,9 @@ async function look() {
   let answers = true;
   try {
     if (!may('describe')) await greet(); // so that a new permission counts soon
-    const cluster = may('describe') ? await api('cluster') : null;
-    const bad = cluster?.controller < 0 ? 'no controller' : cluster?.offlinePartitions > 0 && `${cluster.offlinePartitions} partitions offline`;
+    // The metadata still names the last controller when the majority is lost.
+    const [cluster, status] = may('describe') ? await Promise.all([api('cluster'), api('status')]) : [];
+    const bad = cluster?.controller < 0 || status?.metadataAgeMs > 0 ? 'no controller' : cluster?.offlinePartitions > 0 && `${cluster.offlinePartitions} partitions offline`;
     refresh(state, h('span', { class: `dot ${bad ? 'bad' : 'good'}` }), h('span', null, h('b', null, cluster ? nodeNames() : 'This node'), h('small', null, bad || (answering().length > 1 ? 'answer in turn' : 'in service'))));
   } catch (failure) {
     answers = failure.status > 0 && failure.status < 500;

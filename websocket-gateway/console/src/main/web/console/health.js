@@ -42,7 +42,7 @@ export function timelineCard(page) {
     refresh(list, events.reverse().map((one) => h('li', { class: TONES[one.severity] ?? '' },
       h('time', { class: 'mono muted' }, second(one.timeMs)),
       h('span', null, TONES[one.severity] && [badge(one.severity, TONES[one.severity]), ' '], one.message))));
-    refresh(note, missing.length > 0 && `The events that only node ${missing.join(' or ')} has seen are missing.`);
+    refresh(note, missing.length > 0 && `The events that only ${missing.length > 1 ? 'nodes' : 'node'} ${missing.join(', ')} saw are missing.`);
     more.hidden = events.length < last || last === MAX_EVENTS;
   }
   page.every(5_000, load);

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
-import io.tailrace.protocol.health.SlowDisks;
-import java.util.stream.LongStream;
-import java.util.Objects;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.controller.scaling.StoppingNodes;
 import io.tailrace.cluster.metadata.BrokerImage;
@@ -12,11 +9,14 @@ import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
 import io.tailrace.cluster.metadata.NodeHealth;
+import io.tailrace.protocol.health.SlowDisks;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**

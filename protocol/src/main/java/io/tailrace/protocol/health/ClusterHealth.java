@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.protocol.health;
 
-import java.util.stream.LongStream;
 import static io.tailrace.protocol.health.ProblemCode.DISK_HUNG;
 import static io.tailrace.protocol.health.ProblemCode.DISK_SLOW;
 import static io.tailrace.protocol.health.ProblemCode.LINK_BROKEN;
@@ -23,6 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,7 +98,9 @@ public final class ClusterHealth {
                 .filter(it -> it.nodeId() != node && it.hasView())
                 .mapToLong(NodeReport::syncMs)
                 .toArray();
-        if (othersMs.length > 0 && !has(node, DISK_HUNG) && SlowDisks.isSlow(report.syncMs(), LongStream.of(othersMs))) {
+        if (othersMs.length > 0
+                && !has(node, DISK_HUNG)
+                && SlowDisks.isSlow(report.syncMs(), LongStream.of(othersMs))) {
             add(DISK_SLOW.at(
                     node,
                     "node " + node + " has a disk that is far slower than those of the other nodes (a sync takes "

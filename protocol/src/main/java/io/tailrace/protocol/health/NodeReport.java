@@ -40,7 +40,14 @@ public record NodeReport(
 
     String encode() {
         return Fields.join(
-                nodeId, version, ageMs, controllerId, Fields.list(voters), Fields.list(nodes), Fields.list(fenced), syncMs);
+                nodeId,
+                version,
+                ageMs,
+                controllerId,
+                Fields.list(voters),
+                Fields.list(nodes),
+                Fields.list(fenced),
+                syncMs);
     }
 
     static NodeReport decode(String line, List<Problem> problems) {
