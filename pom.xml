@@ -151,8 +151,8 @@
     <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. FailureLog prints the end of the log when a test fails. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <test.failure.log>-Djunit.jupiter.extensions.autodetection.enabled=${maven.test.redirectTestOutputToFile} -Djunit.jupiter.extensions.autodetection.include=io.tailrace.support.FailureLog</test.failure.log>
-    <!-- true names each test class as it runs, and prints the stack traces of failures -->
-    <test.progress>false</test.progress>
+    <!-- false names each test class as it runs, and prints the stack traces of failures -->
+    <test.quiet>true</test.quiet>
     <!-- false lets a test run fewer seeds -->
     <test.all>false</test.all>
     <!-- The tags of the integration tests to run; all if empty -->
@@ -427,7 +427,7 @@
       <id>cluster</id>
       <properties>
         <test.all>true</test.all>
-        <test.progress>true</test.progress>
+        <test.quiet>false</test.quiet>
         <test.groups/>
         <test.groups.excluded>foreign-clients | ecosystem | kafka-peer</test.groups.excluded>
       </properties>
@@ -576,7 +576,7 @@
             <argLine>${test.jvm.args} --add-opens=java.base/sun.nio.ch=ALL-UNNAMED</argLine>
             <excludedGroups>${test.groups.excluded}</excludedGroups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-            <printSummary>${test.progress}</printSummary>
+            <statelessTestsetInfoReporter><disable>${test.quiet}</disable></statelessTestsetInfoReporter>
           </configuration>
         </plugin>
         <plugin>
@@ -587,7 +587,7 @@
             <!-- Room for the brokers of several classes. More than one JVM would not do: Maven's own, which may be of 17, would load the classes. -->
             <argLine>${test.jvm.args} -Xmx3g</argLine>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-            <printSummary>${test.progress}</printSummary>
+            <statelessTestsetInfoReporter><disable>${test.quiet}</disable></statelessTestsetInfoReporter>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.groups.excluded}</excludedGroups>
