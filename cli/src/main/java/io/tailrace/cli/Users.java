@@ -12,9 +12,11 @@ import io.tailrace.cli.text.Lines;
 import io.tailrace.cli.text.Table;
 import io.tailrace.cli.wire.Cluster;
 import io.tailrace.cli.wire.CommandException;
+import io.tailrace.protocol.scram.SaltedPasswords;
 import java.io.Console;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,8 +28,6 @@ import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
-import org.apache.kafka.common.security.scram.internals.ScramFormatter;
-import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 /**
  * {@code tailrace users}: manages the users that can log in with SCRAM. Passwords are salted and hashed in this
@@ -36,7 +36,6 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 final class Users {
 
     private static final String DEFAULT_MECHANISM = "SCRAM-SHA-512";
-    private static final int ITERATIONS = 8192;
 
     /** The names of the SCRAM mechanisms, indexed by their code in Kafka's protocol. */
     private static final List<String> MECHANISMS = List.of("", "SCRAM-SHA-256", "SCRAM-SHA-512");
@@ -86,14 +85,7 @@ final class Users {
         String password = password(call);
         ScramCredentialUpsertion user;
         try {
-            ScramFormatter formatter = new ScramFormatter(ScramMechanism.forMechanismName(mechanism));
-            byte[] salt = formatter.secureRandomBytes();
-            user = new ScramCredentialUpsertion()
-                    .setName(call.word(0))
-                    .setMechanism((byte) MECHANISMS.indexOf(mechanism))
-                    .setIterations(ITERATIONS)
-                    .setSalt(salt)
-                    .setSaltedPassword(formatter.saltedPassword(password, salt, ITERATIONS));
+            user = SaltedPasswords.upsertion(call.word(0), password, mechanism, new SecureRandom());
         } catch (GeneralSecurityException unusable) {
             throw new CommandException("the password cannot be used: " + unusable.getMessage(), unusable);
         }

@@ -26,24 +26,4 @@ public interface ConfigPolicy {
      * unknown or has no default.
      */
     Optional<String> defaultValue(ConfigTarget.Kind kind, String key);
-
-    /** Returns a policy for tests that accepts every key and value, and has no list keys. */
-    static ConfigPolicy permissive() {
-        return new ConfigPolicy() {
-            @Override
-            public Outcome check(ConfigTarget target, Map<String, String> overrides) {
-                return Outcome.ok();
-            }
-
-            @Override
-            public boolean isList(ConfigTarget.Kind kind, String key) {
-                return false;
-            }
-
-            @Override
-            public Optional<String> defaultValue(ConfigTarget.Kind kind, String key) {
-                return Optional.empty();
-            }
-        };
-    }
 }

@@ -79,7 +79,7 @@ public final class ControllerHarness {
 
     /** Returns an active controller whose own node, 1, is registered. */
     static ControllerHarness leading() {
-        return leading(config(), ConfigPolicy.permissive());
+        return leading(config(), new PermissivePolicy());
     }
 
     public static ControllerHarness leading(ControllerConfig config, ConfigPolicy policy) {
@@ -95,7 +95,7 @@ public final class ControllerHarness {
         return leading(
                         new ControllerConfig(
                                 NODE, CLUSTER, new TopicDefaults(1, 1, true), Map.of(), Optional.empty(), LIVENESS),
-                        ConfigPolicy.permissive())
+                        new PermissivePolicy())
                 .withNodes("a", "a");
     }
 

@@ -14,7 +14,6 @@ import io.tailrace.cluster.controller.ControllerEvent.AppendFailed;
 import io.tailrace.cluster.controller.ControllerEvent.Committed;
 import io.tailrace.cluster.controller.ControllerEvent.LeadershipChanged;
 import io.tailrace.cluster.controller.ControllerEvent.Restored;
-import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;
 import io.tailrace.cluster.metadata.ControllerReply.TopicsCreated;
 import io.tailrace.cluster.metadata.LogPosition;
@@ -156,7 +155,7 @@ class ControllerTest {
 
     @Test
     void appliesRecordsThatAnotherLeaderWrote() {
-        ControllerHarness follower = new ControllerHarness(ControllerHarness.config(), ConfigPolicy.permissive());
+        ControllerHarness follower = new ControllerHarness(ControllerHarness.config(), new PermissivePolicy());
         harness.created("t", 2, 1);
         for (int i = 0; i < harness.log.size(); i++) {
             follower.step(new Committed(new LogPosition(1, i), harness.log.get(i)));
@@ -168,7 +167,7 @@ class ControllerTest {
 
     @Test
     void failsOnAnEntryThatItCannotRead() {
-        ControllerHarness follower = new ControllerHarness(ControllerHarness.config(), ConfigPolicy.permissive());
+        ControllerHarness follower = new ControllerHarness(ControllerHarness.config(), new PermissivePolicy());
         assertThat(follower.step(new Committed(new LogPosition(1, 0), new byte[] {1, 99, 0, 0})))
                 .singleElement()
                 .isInstanceOf(Fail.class);
@@ -183,7 +182,7 @@ class ControllerTest {
                 "other",
                 ControllerHarness.config().topics(),
                 ControllerHarness.config().features());
-        ControllerHarness stranger = new ControllerHarness(other, ConfigPolicy.permissive());
+        ControllerHarness stranger = new ControllerHarness(other, new PermissivePolicy());
         stranger.step(new Restored(new LogPosition(1, 5), ImageSnapshot.encode(harness.published())));
         assertThat(stranger.step(new LeadershipChanged(2, ControllerHarness.NODE)))
                 .last()
@@ -193,7 +192,7 @@ class ControllerTest {
     @Test
     void goesOnFromASnapshot() {
         harness.created("t", 2, 1);
-        ControllerHarness restarted = new ControllerHarness(ControllerHarness.config(), ConfigPolicy.permissive());
+        ControllerHarness restarted = new ControllerHarness(ControllerHarness.config(), new PermissivePolicy());
         restarted.step(new Restored(new LogPosition(1, 5), ImageSnapshot.encode(harness.published())));
         restarted.step(new LeadershipChanged(2, ControllerHarness.NODE));
         assertThat(restarted.published()).isEqualTo(harness.published());

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.controller.ControllerEvent.Ticked;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
-import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterConfigs;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterPartition;
@@ -40,7 +39,7 @@ class InternalTopicsTest {
                     Optional.empty(),
                     ControllerHarness.LIVENESS,
                     List.of(WANTED)),
-            ConfigPolicy.permissive());
+            new PermissivePolicy());
 
     private void create() {
         harness.ask(ControllerHarness.create(WANTED.creation(harness.published())));

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.cluster.controller.ControllerConfig.Liveness;
 import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
 import io.tailrace.cluster.liveness.VoterReports;
-import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.Demotion;
@@ -51,7 +50,7 @@ class SickNodesTest {
                                 Map.of(),
                                 Optional.empty(),
                                 liveness),
-                        ConfigPolicy.permissive())
+                        new PermissivePolicy())
                 .withNodes("a", "a");
         pass(2_000);
     }

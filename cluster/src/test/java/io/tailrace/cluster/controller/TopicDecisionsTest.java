@@ -6,7 +6,6 @@ import static io.tailrace.cluster.controller.ControllerHarness.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
-import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ControllerReply.CreatedTopic;
 import io.tailrace.cluster.metadata.ControllerReply.DeletedTopic;
 import io.tailrace.cluster.metadata.ControllerReply.PartitionsCreated;
@@ -234,7 +233,7 @@ class TopicDecisionsTest {
     void deletesNothingWhereThatIsSwitchedOff() {
         ControllerConfig config = new ControllerConfig(
                 ControllerHarness.NODE, ControllerHarness.CLUSTER, new TopicDefaults(1, 1, false), Map.of());
-        ControllerHarness strict = ControllerHarness.leading(config, ConfigPolicy.permissive());
+        ControllerHarness strict = ControllerHarness.leading(config, new PermissivePolicy());
         strict.created("a", 1, 1);
         var reply = (TopicsDeleted) strict.ask(new DeleteTopics(List.of(TopicRef.named("a"))));
         assertThat(reply.topics().get(0).outcome().error()).isEqualTo(Errors.TOPIC_DELETION_DISABLED);

@@ -57,4 +57,24 @@ class TokenBucketTest {
         assertThat(bucket.openAtMs(500)).isEqualTo(501);
         assertThat(bucket.openAtMs(1_001)).isEqualTo(1_001);
     }
+
+    @Test
+    void aRaisedRateAppliesToTheRemainingDebt() {
+        bucket.rate(1_000, 0);
+        bucket.take(64_002_000, 0);
+
+        bucket.rate(32_000_000, 1_000);
+        assertThat(bucket.openAtMs(1_000)).isEqualTo(3_001);
+        bucket.rate(TokenBucket.UNLIMITED, 1_000);
+        assertThat(bucket.openAtMs(1_000)).isEqualTo(1_000);
+    }
+
+    @Test
+    void aNewLimitDoesNotChargeEarlierTraffic() {
+        bucket.rate(TokenBucket.UNLIMITED, 0);
+        bucket.take(64 << 20, 0);
+
+        bucket.rate(1, 1);
+        assertThat(bucket.openAtMs(1)).isEqualTo(1);
+    }
 }

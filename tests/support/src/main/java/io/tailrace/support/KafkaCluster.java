@@ -230,10 +230,6 @@ public final class KafkaCluster implements AutoCloseable {
         return dir.resolve(brokers == 1 && id == 1 ? "data" : "data" + id);
     }
 
-    public Duration cpu(int id) {
-        return process(id).info().totalCpuDuration().orElseThrow();
-    }
-
     @Override
     public void close() {
         List.copyOf(running.keySet()).forEach(this::kill);

@@ -73,9 +73,4 @@ public record ConsumerGroupSettings(
         return new ConsumerGroupSettings(
                 session, heartbeat, movingHeartbeatMs, assignment, size, regexRefreshMs, migration);
     }
-
-    public ConsumerGroupSettings withMigration(MigrationPolicy policy) {
-        return new ConsumerGroupSettings(
-                session, heartbeat, movingHeartbeatMs, assignment, maxSize, regexRefreshMs, policy);
-    }
 }

@@ -67,10 +67,6 @@ public record StreamsGroupSettings(
         return own == null ? initialDelayMs : Integer.parseInt(own);
     }
 
-    public StreamsGroupSettings withInitialDelayMs(int delayMs) {
-        return new StreamsGroupSettings(session, heartbeat, assignment, maxSize, standbys, delayMs, warmup);
-    }
-
     public StreamsGroupSettings withMaxSize(int size) {
         return new StreamsGroupSettings(session, heartbeat, assignment, size, standbys, initialDelayMs, warmup);
     }

@@ -10,7 +10,7 @@ import io.tailrace.cluster.controller.ControllerEvent.LeadershipChanged;
 import io.tailrace.cluster.controller.ControllerEvent.Suspected;
 import io.tailrace.cluster.controller.ControllerEvent.Ticked;
 import io.tailrace.cluster.controller.ControllerHarness;
-import io.tailrace.cluster.metadata.ConfigPolicy;
+import io.tailrace.cluster.controller.PermissivePolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply.AlteredPartition;
 import io.tailrace.cluster.metadata.ControllerReply.BrokerRegistered;
@@ -267,7 +267,7 @@ class ManyNodesTest {
                 Map.of(),
                 Optional.of(new Uuid(9, 1)),
                 ControllerHarness.LIVENESS);
-        ControllerHarness leading = ControllerHarness.leading(config, ConfigPolicy.permissive());
+        ControllerHarness leading = ControllerHarness.leading(config, new PermissivePolicy());
         var clone = (BrokerRegistered) leading.ask(
                 new RegisterBroker(1, new Uuid(7, 7), ControllerHarness.CLUSTER, List.of(), Optional.empty()));
         assertThat(clone.outcome().error()).isEqualTo(Errors.DUPLICATE_BROKER_REGISTRATION);

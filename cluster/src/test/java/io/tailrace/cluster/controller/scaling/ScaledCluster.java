@@ -11,9 +11,9 @@ import io.tailrace.cluster.controller.ControllerEvent.LeadershipChanged;
 import io.tailrace.cluster.controller.ControllerEvent.Ticked;
 import io.tailrace.cluster.controller.ControllerHarness;
 import io.tailrace.cluster.controller.InternalTopic;
+import io.tailrace.cluster.controller.PermissivePolicy;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
@@ -99,7 +99,7 @@ final class ScaledCluster {
                         Optional.empty(),
                         new Liveness(6_000, 1_000, true, 60_000, REPLACEMENT_MS),
                         internalTopics),
-                ConfigPolicy.permissive());
+                new PermissivePolicy());
     }
 
     void join(int... nodes) {

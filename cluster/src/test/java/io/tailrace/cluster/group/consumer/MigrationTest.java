@@ -160,7 +160,15 @@ class MigrationTest {
     @Test
     void policyDecidesTheWay() {
         for (MigrationPolicy policy : MigrationPolicy.values()) {
-            bench = new GroupBench(ConsumerGroupSettings.DEFAULT.withMigration(policy));
+            ConsumerGroupSettings usual = ConsumerGroupSettings.DEFAULT;
+            bench = new GroupBench(new ConsumerGroupSettings(
+                    usual.session(),
+                    usual.heartbeat(),
+                    usual.movingHeartbeatMs(),
+                    usual.assignment(),
+                    usual.maxSize(),
+                    usual.regexRefreshMs(),
+                    policy));
             List<ClassicConsumer> classic = classicGroup(2);
             ProtocolMember m = member("m");
             Errors told = m.beatAndReconcile().error();

@@ -71,4 +71,17 @@ final class StreamsBench extends GroupHarness {
     StreamsGroup group() {
         return findGroup().orElseThrow();
     }
+
+    /** Returns a bench with the default settings, but for the delay of the first assignment. */
+    static StreamsBench withInitialDelayMs(int delayMs) {
+        StreamsGroupSettings usual = StreamsGroupSettings.DEFAULT;
+        return new StreamsBench(new StreamsGroupSettings(
+                usual.session(),
+                usual.heartbeat(),
+                usual.assignment(),
+                usual.maxSize(),
+                usual.standbys(),
+                delayMs,
+                usual.warmup()));
+    }
 }

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The transitions of a streams group, seen through its requests; after each test the log must match the machine's state. */
 class StreamsGroupTest {
 
-    private final StreamsBench bench = new StreamsBench(StreamsGroupSettings.DEFAULT.withInitialDelayMs(0));
+    private final StreamsBench bench = StreamsBench.withInitialDelayMs(0);
     private final StreamsThread a = new StreamsThread(bench, "a", "p");
     private final StreamsThread b = new StreamsThread(bench, "b", "q");
 
@@ -364,7 +364,7 @@ class StreamsGroupTest {
     @ParameterizedTest
     @ValueSource(longs = {3_600_000, -3_600_000})
     void aStepOfTheSystemClockChangesNoDelayOfAnAssignment(long stepMs) {
-        StreamsBench delayed = new StreamsBench(StreamsGroupSettings.DEFAULT.withInitialDelayMs(3_000));
+        StreamsBench delayed = StreamsBench.withInitialDelayMs(3_000);
         delayed.topics.topic("text", 2);
         StreamsThread first = new StreamsThread(delayed, "a", "p");
         StreamsThread second = new StreamsThread(delayed, "b", "q");

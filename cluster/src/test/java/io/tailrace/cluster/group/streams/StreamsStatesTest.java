@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 final class StreamsStatesTest {
 
     private static final class Scene implements StateTable.Scene {
-        final StreamsBench bench = new StreamsBench(StreamsGroupSettings.DEFAULT.withInitialDelayMs(0));
+        final StreamsBench bench = StreamsBench.withInitialDelayMs(0);
         final StreamsThread m = new StreamsThread(bench, "m", "p");
         final StreamsThread other = new StreamsThread(bench, "other", "q");
 

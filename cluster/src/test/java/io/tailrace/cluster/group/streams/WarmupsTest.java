@@ -15,7 +15,7 @@ class WarmupsTest {
     private static final String WITH_STATE = "1";
     private static final TaskOffsets NOTHING = new TaskOffsets(Map.of(), Map.of());
 
-    private final StreamsBench bench = new StreamsBench(StreamsGroupSettings.DEFAULT.withInitialDelayMs(0));
+    private final StreamsBench bench = StreamsBench.withInitialDelayMs(0);
     private final StreamsThread a = new StreamsThread(bench, "a", "p");
     private final StreamsThread b = new StreamsThread(bench, "b", "q");
 

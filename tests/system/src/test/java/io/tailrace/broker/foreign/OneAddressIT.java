@@ -68,7 +68,7 @@ final class OneAddressIT {
     void stockClientsLoseAndRepeatNothingBehindOneAddress() throws Exception {
         ForeignTools.installKafkajs(dir, "copier.js");
         ForeignTools.installLibrdkafka(dir);
-        try (BalancedCluster balanced = new BalancedCluster(dir, false);
+        try (BalancedCluster balanced = new BalancedCluster(dir);
                 Admin direct = balanced.nodes.admin(1, 2, 3);
                 KafkaProducer<String, String> writer = new KafkaProducer<>(
                         Map.of("bootstrap.servers", balanced.nodes.bootstrap()),

@@ -37,14 +37,10 @@ public final class BalancedCluster implements AutoCloseable {
     /** The bootstrap port. Node N has this port plus N. */
     private final int basePort = FreePorts.inARow(MAX_NODES + 1);
 
-    /** A listener that does not relay. HAProxy routes it by TLS name. */
-    private final int routedPort = FreePorts.one();
-
     private final Path identity;
     private final Process haproxy;
 
-    /** @param alwaysRelays true to send each named connection to a wrong node, instead of to all nodes in turn */
-    public BalancedCluster(Path dir, boolean alwaysRelays) throws Exception {
+    public BalancedCluster(Path dir) throws Exception {
         this.dir = dir;
         this.nodes = new ClusterProcesses(dir, MAX_NODES);
         this.identity = new Certificates(dir).identity("kafka", 0, "dns:kafka.test,dns:*.kafka.test");
@@ -73,28 +69,12 @@ public final class BalancedCluster implements AutoCloseable {
                   timeout server 10m
                 listen shared
                   bind 127.0.0.1:%d,127.0.0.1:%d-%d
-                %s%s
-                listen routed
-                  bind 127.0.0.1:%d
-                %s%s
+                %s
                 """
-                        .formatted(
-                                namePort,
-                                basePort,
-                                basePort + MAX_NODES,
-                                alwaysRelays ? byName(id -> "node" + (id % 3 + 1)) : "",
-                                servers,
-                                routedPort,
-                                byName(id -> "node" + id),
-                                servers.replace(" send-proxy-v2", "")));
+                        .formatted(namePort, basePort, basePort + MAX_NODES, servers));
         String program = Files.exists(Path.of("/usr/sbin/haproxy")) ? "/usr/sbin/haproxy" : "haproxy";
         Command.of(program, "-c", "-f", config.toString()).run().assertSuccess();
         this.haproxy = Command.of(program, "-db", "-f", config.toString()).start(dir.resolve("haproxy.log"));
-    }
-
-    private static String byName(IntFunction<String> server) {
-        return "  tcp-request inspect-delay 5s\n  tcp-request content accept if { req.ssl_hello_type 1 }\n"
-                + each(id -> "  use-server " + server.apply(id) + " if { req.ssl_sni node-" + id + ".kafka.test }");
     }
 
     private static String each(IntFunction<String> line) {
@@ -108,12 +88,10 @@ public final class BalancedCluster implements AutoCloseable {
             nodes.start(
                     id,
                     "listeners",
-                    "PLAINTEXT://%s,NAME://%s:%d,PORT://%s:%d,ROUTED://%s:%d"
-                            .formatted(nodes.address(id), host, namePort, host, basePort, host, routedPort),
-                    "advertised.listeners",
-                    "ROUTED://node-" + id + ".kafka.test:" + routedPort,
+                    "PLAINTEXT://%s,NAME://%s:%d,PORT://%s:%d"
+                            .formatted(nodes.address(id), host, namePort, host, basePort),
                     "listener.security.protocol.map",
-                    "PLAINTEXT:PLAINTEXT,NAME:SSL,PORT:PLAINTEXT,ROUTED:SSL",
+                    "PLAINTEXT:PLAINTEXT,NAME:SSL,PORT:PLAINTEXT",
                     "shared.listeners",
                     "NAME://node-{id}.kafka.test:%d,PORT://localhost:%d-%d"
                             .formatted(namePort, basePort + 1, basePort + MAX_NODES),
@@ -155,10 +133,6 @@ public final class BalancedCluster implements AutoCloseable {
         return "localhost:" + basePort;
     }
 
-    String routed() {
-        return "kafka.test:" + routedPort;
-    }
-
     public String http(int id) {
         return "http://127.0.0.1" + id + ":" + httpPort;
     }
@@ -168,7 +142,7 @@ public final class BalancedCluster implements AutoCloseable {
         return dir.resolve("ca.pem");
     }
 
-    Path hosts() {
+    private Path hosts() {
         return dir.resolve("hosts");
     }
 

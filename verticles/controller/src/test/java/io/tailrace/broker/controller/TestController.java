@@ -3,7 +3,6 @@ package io.tailrace.broker.controller;
 
 import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
-import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
@@ -25,7 +24,7 @@ public final class TestController extends InstantController {
     public TestController() {
         super(
                 new ControllerConfig(0, CLUSTER, new ControllerConfig.TopicDefaults(1, 1, true), NodeFeatures.levels()),
-                ConfigPolicy.permissive());
+                new PermissivePolicy());
     }
 
     /** Registers a node, and unfences it at once. */

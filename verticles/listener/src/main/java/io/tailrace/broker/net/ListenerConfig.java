@@ -53,11 +53,6 @@ public record ListenerConfig(
         return new ListenerConfig(name, host, port, loops, backlog, drainMs, connections, other, tls);
     }
 
-    /** Returns a copy with another number of event loops. */
-    public ListenerConfig withLoops(int count) {
-        return new ListenerConfig(name, host, port, count, backlog, drainMs, connections, requests, tls);
-    }
-
     /** Returns a copy with other TLS settings. */
     public ListenerConfig with(Optional<ServerTls> other) {
         return new ListenerConfig(name, host, port, loops, backlog, drainMs, connections, requests, other);

@@ -49,13 +49,6 @@ public final class RequestBudget {
         this.capacityBytes = capacityBytes;
     }
 
-    /**
-     * Returns a budget of a quarter of the maximum heap size, which is also the JVM's default limit for direct buffers.
-     */
-    public static RequestBudget ofThisMachine() {
-        return new RequestBudget(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 4));
-    }
-
     /** Returns true if a new frame may be read. */
     boolean hasRoom() {
         return usedBytes.get() < capacityBytes;

@@ -55,7 +55,7 @@ final class BulkTest {
     private final BlockingQueue<Seen> produced = new LinkedBlockingQueue<>();
     private final List<Piece> pieces = new ArrayList<>();
     private final AtomicInteger fetches = new AtomicInteger();
-    private ListenerFixture broker = start(RequestBudget.ofThisMachine());
+    private ListenerFixture broker = start(ListenerFixture.budget());
 
     @AfterEach
     void stop() {
@@ -199,7 +199,7 @@ final class BulkTest {
     @Test
     void anAnswerLargerThanTheNodeMayHoldBecomesAnErrorThatSaysSo() throws Exception {
         broker.close();
-        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies plain = ListenerDependencies.plain(ListenerFixture.budget());
         NodeMemory small =
                 new NodeMemory(plain.memory().frames(), plain.memory().heap(), new ResponseMemory(100_000));
         broker = ListenerFixture.start(

@@ -90,7 +90,7 @@ final class HostileClientsTest {
     /** Kafka's own readers would take minutes for it. */
     @Test
     void hangsUpOnThousandsOfTopicsOfOneName() throws IOException {
-        restart(config(), ListenerDependencies.plain(RequestBudget.ofThisMachine()), createTopics());
+        restart(config(), ListenerDependencies.plain(ListenerFixture.budget()), createTopics());
         int count = 8_000;
         ByteBuffer frame = ByteBuffer.allocate(14 + 17 * count + 5)
                 .putShort(ApiKeys.CREATE_TOPICS.id)
@@ -188,9 +188,7 @@ final class HostileClientsTest {
     @Test
     void leavesTheLastDescriptorsToTheNode() throws IOException {
         assumeTrue(broker.vertx().isNativeTransportEnabled(), "only native transports tell the number of a descriptor");
-        restart(
-                config(),
-                ListenerDependencies.plain(RequestBudget.ofThisMachine()).with(new DescriptorReserve(16)));
+        restart(config(), ListenerDependencies.plain(ListenerFixture.budget()).with(new DescriptorReserve(16)));
 
         assertThat(broker.connect().isHungUpOn()).isTrue();
         assertThat(broker.counts.total()).isZero();
@@ -198,7 +196,7 @@ final class HostileClientsTest {
 
     @Test
     void asksTheAdmissionHook() throws IOException {
-        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies plain = ListenerDependencies.plain(ListenerFixture.budget());
         restart(config(), plain.with(remote -> ConnectionAdmission.REFUSED));
 
         assertThat(broker.connect().isHungUpOn()).isTrue();
@@ -213,7 +211,7 @@ final class HostileClientsTest {
 
     @Test
     void strangersGetSmallFramesFewApisAndLittleTime() throws IOException {
-        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies plain = ListenerDependencies.plain(ListenerFixture.budget());
         ListenerDependencies strangers = plain.with((remote, session) -> new Nobody());
         restart(config().with(new ConnectionLimits(1000, 1000, Map.of(), 600_000, 600_000, 600_000)), strangers);
         RawClient large = broker.connect();
@@ -238,7 +236,7 @@ final class HostileClientsTest {
 
     @Test
     void doesNotReadThrottledClients() throws IOException {
-        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies plain = ListenerDependencies.plain(ListenerFixture.budget());
         restart(config(), plain.with((context, api, response, work) -> context.correlationId() == 1 ? 300 : 0));
         RawClient client = broker.connect();
         long sentNanos = System.nanoTime();
@@ -308,7 +306,7 @@ final class HostileClientsTest {
     }
 
     private void restart(ListenerConfig config) {
-        restart(config, ListenerDependencies.plain(RequestBudget.ofThisMachine()));
+        restart(config, ListenerDependencies.plain(ListenerFixture.budget()));
     }
 
     private void restart(ListenerConfig config, ListenerDependencies deps) {

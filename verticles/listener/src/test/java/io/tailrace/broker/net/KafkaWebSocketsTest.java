@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class KafkaWebSocketsTest {
 
-    private final ListenerDependencies deps = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+    private final ListenerDependencies deps = ListenerDependencies.plain(ListenerFixture.budget());
     private final Vertx vertx = Vertx.vertx();
     private KafkaWebSockets.Loop loop;
     private int port;

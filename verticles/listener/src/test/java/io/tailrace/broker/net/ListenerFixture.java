@@ -50,7 +50,7 @@ final class ListenerFixture implements AutoCloseable {
     }
 
     static ListenerFixture start(KafkaApi<?>... apis) {
-        return start(config(), ListenerDependencies.plain(RequestBudget.ofThisMachine()), apis);
+        return start(config(), ListenerDependencies.plain(budget()), apis);
     }
 
     static ListenerFixture start(ListenerConfig config, ListenerDependencies deps, KafkaApi<?>... apis) {
@@ -58,7 +58,17 @@ final class ListenerFixture implements AutoCloseable {
     }
 
     static ListenerConfig config() {
-        return ListenerConfig.plaintext("127.0.0.1", 0).withLoops(2);
+        ListenerConfig plain = ListenerConfig.plaintext("127.0.0.1", 0);
+        return new ListenerConfig(
+                plain.name(),
+                plain.host(),
+                plain.port(),
+                2,
+                plain.backlog(),
+                plain.drainMs(),
+                plain.connections(),
+                plain.requests(),
+                plain.tls());
     }
 
     int port() {
@@ -114,5 +124,10 @@ final class ListenerFixture implements AutoCloseable {
         clients.forEach(RawClient::close);
         await(listener.close());
         await(vertx.close());
+    }
+
+    /** Returns a budget of a quarter of the maximum heap size, which is also the JVM's default limit for direct buffers. */
+    public static RequestBudget budget() {
+        return new RequestBudget(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 4));
     }
 }

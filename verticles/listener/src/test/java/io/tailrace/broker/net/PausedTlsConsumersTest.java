@@ -88,7 +88,7 @@ final class PausedTlsConsumersTest {
     private ListenerFixture start(Path keys, ResponseMemory responses, FileChannel file) {
         PfxOptions identity = new PfxOptions().setPath(keys.toString()).setPassword(PASSWORD);
         ServerTls tls = new ServerTls(identity, Optional.empty(), ClientAuth.NONE, Set.of("TLSv1.3"), Set.of());
-        ListenerDependencies plain = ListenerDependencies.plain(RequestBudget.ofThisMachine());
+        ListenerDependencies plain = ListenerDependencies.plain(ListenerFixture.budget());
         ListenerDependencies deps = new ListenerDependencies(
                 new NodeMemory(plain.memory().frames(), plain.memory().heap(), responses),
                 plain.counts(),

@@ -45,7 +45,7 @@ final class PipeliningTest {
                     1 << 20));
     private final ListenerFixture broker = ListenerFixture.start(
             config,
-            ListenerDependencies.plain(RequestBudget.ofThisMachine()),
+            ListenerDependencies.plain(ListenerFixture.budget()),
             api(ApiKeys.HEARTBEAT, (context, request) -> {
                 Promise<ApiMessage> answer = Promise.promise();
                 asked.add(new Asked(((HeartbeatRequestData) request).memberId(), answer));

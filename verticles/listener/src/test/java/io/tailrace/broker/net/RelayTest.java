@@ -56,7 +56,7 @@ final class RelayTest {
     private final int firstPort = FreePorts.inARow(4);
     private final AtomicInteger failedRelays = new AtomicInteger();
     private final ListenerDependencies relayDeps =
-            ListenerDependencies.plain(RequestBudget.ofThisMachine(), new ListenerMetrics() {
+            ListenerDependencies.plain(ListenerFixture.budget(), new ListenerMetrics() {
                 @Override
                 public void relayFailed() {
                     failedRelays.incrementAndGet();

@@ -11,7 +11,6 @@ import io.tailrace.broker.quorum.RatisMetadataLog;
 import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
-import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;
 import io.tailrace.cluster.metadata.ControllerReply.TopicsCreated;
 import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
@@ -67,7 +66,7 @@ class ControlPlaneTest {
                 config,
                 200,
                 3,
-                ConfigPolicy.permissive(),
+                new PermissivePolicy(),
                 new RatisMetadataLog(
                         QuorumConfig.single(dir, cluster, new Voter(1, "d", "127.0.0.1:1"), 1 << 20),
                         PeerTransport.none()),

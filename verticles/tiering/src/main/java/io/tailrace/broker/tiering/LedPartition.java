@@ -14,6 +14,7 @@ import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.RemoteChange;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.cluster.replication.TokenBucket;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.retention.RetainedSegment;
 import io.tailrace.protocol.TieringReport;
@@ -55,7 +56,7 @@ final class LedPartition {
      * @param budget is charged for each upload; the caller of {@link #transfer} waits until it allows one
      */
     record Services(
-            TieringSettings settings, TieringDependencies dependencies, StoreThreads threads, UploadBudget budget) {}
+            TieringSettings settings, TieringDependencies dependencies, StoreThreads threads, TokenBucket budget) {}
 
     /** The kinds of steps that access the remote store. */
     enum Transfer {
@@ -508,7 +509,7 @@ final class LedPartition {
 
     private Future<RemoteChange.Add> write(RemoteLog remote, ReadForUpload.Reply read) {
         long nonce = Uuid.randomUuid().getLeastSignificantBits();
-        services.budget().charge(read.records().sizeBytes(), SteadyClock.nowMs());
+        services.budget().take(read.records().sizeBytes(), SteadyClock.nowMs());
         LogFolder logFolder = LogFolder.of(key, remote);
         return inStore(folder -> new ObjectWriter(folder, logFolder, dependencies::yieldToSyncs)
                         .write(remote, read, leaderEpoch, nonce, System.currentTimeMillis()))

@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.replication.TokenBucket;
 import io.tailrace.protocol.AttachRequest;
 import io.tailrace.protocol.StoreListing;
 import io.tailrace.protocol.TieringReport;
@@ -58,7 +59,7 @@ public final class TieringVerticle extends VerticleBase {
     private final TaskQueue<LedPartition> sweeps =
             new TaskQueue<>(MAX_SWEEPS, partition -> transfer(partition, Transfer.SWEEP));
 
-    private final UploadBudget budget = new UploadBudget(SteadyClock.nowMs());
+    private final TokenBucket budget = new TokenBucket();
 
     /** The uploads that wait for the rate limit. They all start when the budget allows it, so none can starve. */
     private final List<Promise<Void>> throttled = new ArrayList<>();
@@ -252,8 +253,9 @@ public final class TieringVerticle extends VerticleBase {
     private void releaseThrottled() {
         String rate =
                 dependencies.layers().apply(dependencies.metadata().image()).value(RATE_KEY);
-        long delayMs =
-                budget.delayMs(rate == null ? Long.MAX_VALUE : Long.parseLong(rate.strip()), SteadyClock.nowMs());
+        long nowMs = SteadyClock.nowMs();
+        budget.rate(rate == null ? TokenBucket.UNLIMITED : Long.parseLong(rate.strip()), nowMs);
+        long delayMs = budget.openAtMs(nowMs) - nowMs;
         if (delayMs > 0 && !isStopped) {
             vertx.setTimer(Math.min(delayMs, TICK_MS), id -> releaseThrottled());
             return;

@@ -3,32 +3,25 @@ package io.tailrace.gateway.admin;
 
 import io.tailrace.gateway.kafka.AdminException;
 import io.tailrace.gateway.kafka.KafkaApis;
+import io.tailrace.protocol.scram.SaltedPasswords;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialDeletion;
-import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 
 /** The admin routes for SCRAM users. The broker stores only salted passwords; salting takes milliseconds, so it runs on a worker. */
 final class ScramUsers {
-
-    /** The number of SCRAM iterations, the same as in Kafka's tool. */
-    private static final int ITERATIONS = 4096;
-
-    private static final int SALT_BYTES = 20;
 
     private final SecureRandom random = new SecureRandom();
     private final KafkaApis apis;
@@ -82,24 +75,10 @@ final class ScramUsers {
         if (user.isEmpty() || password.isEmpty()) {
             throw AdminException.invalid("a user has a name and a password");
         }
-        return workers.executeBlocking(() -> salted(user, password, mechanism), false)
+        return workers.executeBlocking(
+                        () -> SaltedPasswords.upsertion(user, password, mechanism.mechanismName(), random), false)
                 .compose(credential ->
                         alter(ask, new AlterUserScramCredentialsRequestData().setUpsertions(List.of(credential))));
-    }
-
-    private ScramCredentialUpsertion salted(String user, String password, ScramMechanism mechanism)
-            throws GeneralSecurityException {
-        byte[] salt = new byte[SALT_BYTES];
-        random.nextBytes(salt);
-        ScramFormatter formatter =
-                new ScramFormatter(org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(
-                        mechanism.mechanismName()));
-        return new ScramCredentialUpsertion()
-                .setName(user)
-                .setMechanism(mechanism.type())
-                .setIterations(ITERATIONS)
-                .setSalt(salt)
-                .setSaltedPassword(formatter.hi(ScramFormatter.normalize(password), salt, ITERATIONS));
     }
 
     /** Deletes a user's credentials for all mechanisms. */

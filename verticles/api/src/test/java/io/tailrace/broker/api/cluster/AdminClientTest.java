@@ -80,10 +80,7 @@ class AdminClientTest {
                 () -> NodeFeatures.advertised(controller.image()),
                 () -> new NodeIdentity(ControllerAtHand.CLUSTER, 1));
         listener = new KafkaListener(
-                vertx,
-                ListenerConfig.plaintext("127.0.0.1", 0).withLoops(1),
-                apis,
-                ListenerDependencies.plain(RequestBudget.ofThisMachine()));
+                vertx, listenerWithOneLoop(), apis, ListenerDependencies.plain(new RequestBudget(256L << 20)));
         int port = await(listener.listen());
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port));
     }
@@ -270,5 +267,19 @@ class AdminClientTest {
         assertThat(get(admin.electLeaders(ElectionType.PREFERRED, null).partitions()))
                 .isEmpty();
         assertThat(get(admin.listPartitionReassignments().reassignments())).isEmpty();
+    }
+
+    private static ListenerConfig listenerWithOneLoop() {
+        ListenerConfig plain = ListenerConfig.plaintext("127.0.0.1", 0);
+        return new ListenerConfig(
+                plain.name(),
+                plain.host(),
+                plain.port(),
+                1,
+                plain.backlog(),
+                plain.drainMs(),
+                plain.connections(),
+                plain.requests(),
+                plain.tls());
     }
 }
