@@ -4,6 +4,7 @@ package io.tailrace.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Cable;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -48,14 +49,14 @@ final class CompressionIT {
             IntStream.range(0, RECORDS / 2).forEach(number -> send(producer, number));
             producer.flush();
             browser.open("http://localhost:" + cable.port() + "/healthz");
-            long before = cable.toBrowser();
+            long before = cable.toClients();
             browser.run(PAGE);
             until(browser, RECORDS / 2);
             IntStream.range(RECORDS / 2, RECORDS).forEach(number -> send(producer, number));
             until(browser, RECORDS);
 
             assertThat((String) browser.run("return window.seen.agreed")).startsWith("permessage-deflate");
-            assertThat(cable.toBrowser() - before).isLessThan((long) RECORDS * RECORD_BYTES / 4);
+            assertThat(cable.toClients() - before).isLessThan((long) RECORDS * RECORD_BYTES / 4);
         }
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Cable;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

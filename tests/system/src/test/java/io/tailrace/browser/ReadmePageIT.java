@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Cable;
 import io.tailrace.support.Golden;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.durable.StreamClient;
 import io.tailrace.broker.durable.StreamPackages;
+import io.tailrace.support.Cable;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Golden;

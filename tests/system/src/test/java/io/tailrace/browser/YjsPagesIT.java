@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.durable.StreamClient;
 import io.tailrace.broker.durable.StreamPackages;
+import io.tailrace.support.Cable;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -7,9 +7,9 @@ import io.tailrace.broker.NodeProcess;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,10 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -59,7 +56,7 @@ class PublishKillIT {
     private final Map<String, String> receipts = new HashMap<>();
     private final Map<Integer, JsonObject> answers = new HashMap<>();
     private String producer;
-    private Connection connection;
+    private Socket connection;
 
     @Test
     void writesEachRecordOnceThoughTheNodeIsKilled() throws Exception {
@@ -79,7 +76,7 @@ class PublishKillIT {
                             next,
                             "{\"type\":\"pub\",\"seq\":" + next + ",\"topic\":\"once\",\"value\":\"" + next + "\"" + key
                                     + "}");
-                    connection.send(unanswered.get(next++));
+                    send(unanswered.get(next++));
                 }
                 if (kill <= KILLS && answers.size() > kill * RECORDS / (KILLS + 1)) {
                     kill++;
@@ -113,7 +110,8 @@ class PublishKillIT {
     private void connect() throws Exception {
         while (true) {
             try {
-                connection = new Connection(http, URI.create("ws://127.0.0.1:" + httpPort + "/v1/socket"));
+                connection = Socket.open(
+                        http.newWebSocketBuilder(), URI.create("ws://127.0.0.1:" + httpPort + "/v1/socket"));
                 break;
             } catch (CompletionException notYet) {
                 TimeUnit.MILLISECONDS.sleep(100);
@@ -126,16 +124,23 @@ class PublishKillIT {
         if (producer != null) {
             hello.put("producer", producer);
         }
-        connection.send(hello.encode());
+        send(hello.encode());
         JsonObject welcome = connection.next();
         assertThat(welcome.getString("type")).isEqualTo("welcome");
         assertThat(welcome.getBoolean("resumed")).isEqualTo(producer != null);
-        unanswered.values().forEach(connection::send);
+        unanswered.values().forEach(this::send);
     }
 
-    private void hearTheRest() throws InterruptedException {
-        for (JsonObject frame = connection.next(); !frame.equals(Connection.END); frame = connection.next()) {
-            hear(frame);
+    private void hearTheRest() throws Exception {
+        connection.remainingFrames().forEach(this::hear);
+    }
+
+    private void send(String text) {
+        try {
+            connection.send(text);
+        } catch (CompletionException broken) {
+            // It has no answer, so it will be sent again.
+            assertThat(broken).hasCauseInstanceOf(IOException.class);
         }
     }
 
@@ -181,55 +186,5 @@ class PublishKillIT {
         assertThat(values)
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.rangeClosed(1, RECORDS).boxed().toList());
-    }
-
-    private static final class Connection implements WebSocket.Listener {
-
-        static final JsonObject END = new JsonObject().put("type", "end");
-
-        private final BlockingQueue<JsonObject> frames = new LinkedBlockingQueue<>();
-        private final StringBuilder partial = new StringBuilder();
-        private final WebSocket socket;
-
-        Connection(HttpClient client, URI address) {
-            socket = client.newWebSocketBuilder().buildAsync(address, this).join();
-        }
-
-        void send(String text) {
-            try {
-                socket.sendText(text, true).join();
-            } catch (CompletionException broken) {
-                // It will be sent again: there is no answer to it.
-                assertThat(broken).hasCauseInstanceOf(java.io.IOException.class);
-            }
-        }
-
-        JsonObject next() throws InterruptedException {
-            JsonObject frame = frames.poll(60, TimeUnit.SECONDS);
-            assertThat(frame).as("nothing came any more").isNotNull();
-            return frame;
-        }
-
-        @Override
-        public CompletionStage<?> onText(WebSocket from, CharSequence part, boolean last) {
-            partial.append(part);
-            if (last) {
-                frames.add(new JsonObject(partial.toString()));
-                partial.setLength(0);
-            }
-            from.request(1);
-            return null;
-        }
-
-        @Override
-        public void onError(WebSocket from, Throwable failure) {
-            frames.add(END);
-        }
-
-        @Override
-        public CompletionStage<?> onClose(WebSocket from, int status, String reason) {
-            frames.add(END);
-            return null;
-        }
     }
 }

@@ -28,6 +28,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     private final BlockingQueue<ByteBuffer> binaryFrames = new LinkedBlockingQueue<>();
     private final BlockingQueue<ByteBuffer> pongs = new LinkedBlockingQueue<>();
     private final CompletableFuture<Integer> closed = new CompletableFuture<>();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final List<String> values = new ArrayList<>();
     private final StringBuilder partial = new StringBuilder();
     private final ByteArrayOutputStream partialBinary = new ByteArrayOutputStream();
@@ -95,7 +96,21 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     @Override
     public CompletionStage<?> onClose(WebSocket from, int status, String reason) {
         closed.complete(status);
+        ended.complete(null);
         return null;
+    }
+
+    @Override
+    public void onError(WebSocket from, Throwable failure) {
+        ended.complete(null);
+    }
+
+    /** Waits until the connection is closed or broken, and returns the text frames that were not taken yet. */
+    List<JsonObject> remainingFrames() throws Exception {
+        ended.get(TIMEOUT_S, TimeUnit.SECONDS);
+        List<JsonObject> remaining = new ArrayList<>();
+        frames.drainTo(remaining);
+        return remaining;
     }
 
     public JsonObject next() throws InterruptedException {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ecosystem.ConnectWorker;
+import io.tailrace.support.Cable;
 import io.tailrace.support.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,9 +55,9 @@ final class MigrationIT {
         assumeTrue(Files.isDirectory(KafkaCluster.JARS.resolveSibling("ecosystem")), "Connect needs -Pecosystem too");
         Path input = Files.createFile(dir.resolve("input.txt"));
         Path output = Files.createFile(dir.resolve("output.txt"));
-        try (OldAddress first = new OldAddress();
-                OldAddress second = new OldAddress();
-                OldAddress third = new OldAddress();
+        try (Cable first = new Cable();
+                Cable second = new Cable();
+                Cable third = new Cable();
                 KafkaCluster kafka = new KafkaCluster(dir.resolve("kafka"), 3);
                 BrokerFixture node = BrokerFixture.start(
                         dir.resolve("node"),
@@ -66,7 +67,7 @@ final class MigrationIT {
                         "3");
                 MirrorClients source = new MirrorClients(kafka.bootstrap());
                 MirrorClients target = new MirrorClients(node.address())) {
-            List<OldAddress> old = List.of(first, second, third);
+            List<Cable> old = List.of(first, second, third);
             kafka.start(id -> List.of(
                     "advertised.listeners=PLAINTEXT://" + kafka.address(id) + ",CLIENTS://"
                             + old.get(id - 1).address(),
@@ -94,7 +95,7 @@ final class MigrationIT {
                     awaitMore(streams, output);
                     eventually(() -> target.mirror(source.address));
                     awaitMore(streams, output);
-                    old.forEach(OldAddress::cut);
+                    old.forEach(Cable::cut);
                     eventually(() -> assertThat(target.mirror("switch")).contains("Switched", "connect-offsets"));
                     old.forEach(it -> it.leadTo(node.port()));
                     awaitMore(streams, output);

@@ -5,6 +5,7 @@ import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.support.Cable;
 import io.tailrace.support.KafkaCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +51,7 @@ final class MirrorCutoverIT {
 
     @Test
     void runningClientsLoseAndRepeatNothing() throws Exception {
-        try (OldAddress old = new OldAddress();
+        try (Cable old = new Cable();
                 KafkaCluster kafka = new KafkaCluster(dir.resolve("kafka"), 1);
                 ClusterProcesses nodes = new ClusterProcesses(dir, 3);
                 MirrorClients source = new MirrorClients(kafka.bootstrap());

@@ -28,6 +28,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** One node whose segments or objects are removed or changed. Each segment, and so each object, has three records. */
 final class TieredDamageIT {
@@ -203,8 +205,10 @@ final class TieredDamageIT {
         }
     }
 
-    @Test
-    void disksFromASnapshotDeleteNoNewerObject() throws Exception {
+    /** After the snapshot, one object is uploaded, or three. The restored node then uploads beyond them. */
+    @ParameterizedTest
+    @CsvSource({"7, 13", "13, 16"})
+    void disksFromASnapshotDeleteNoNewerObject(int lostEnd, int restoredEnd) throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
             node.topic("events", 1, topicSettings());
@@ -220,8 +224,8 @@ final class TieredDamageIT {
         }
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
-            write(node, EVENTS, 4, 13);
-            awaitLocalStart(admin, EVENTS, 12);
+            write(node, EVENTS, 4, lostEnd);
+            awaitLocalStart(admin, EVENTS, lostEnd - 1);
         }
         List<Path> uploaded = objects();
         Files.move(dir.resolve("data"), dir.resolve("lost"));
@@ -229,16 +233,19 @@ final class TieredDamageIT {
 
         try (BrokerFixture node = start("remote.storage.sweep.interval.ms", "1000");
                 Admin admin = node.admin()) {
-            write(node, EVENTS, 4, 16);
-            awaitLocalStart(admin, EVENTS, 15);
-            write(node, EVENTS, 16, 19);
-            awaitLocalStart(admin, EVENTS, 18);
+            write(node, EVENTS, 4, restoredEnd);
+            awaitLocalStart(admin, EVENTS, restoredEnd - 1);
+            if (lostEnd == 7) { // a single newer object is enough to report it
+                assertThat(Backups.command(node, "tiering", "status")).contains("the remote store is ahead");
+            }
+            write(node, EVENTS, restoredEnd, restoredEnd + 3);
+            awaitLocalStart(admin, EVENTS, restoredEnd + 2);
 
             assertThat(objects()).containsAll(uploaded);
             eventually(() -> assertThat(Backups.command(node, "tiering", "status"))
                     .contains("the remote store is ahead of the cluster's metadata")
                     .endsWith("exit 1"));
-            assertThat(read(node, EVENTS)).isEqualTo(numbers(0, 19));
+            assertThat(read(node, EVENTS)).isEqualTo(numbers(0, restoredEnd + 3));
         }
     }
 

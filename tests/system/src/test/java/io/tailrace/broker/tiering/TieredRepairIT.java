@@ -291,40 +291,6 @@ final class TieredRepairIT {
         }
     }
 
-    @Test
-    void aSingleObjectFromAfterASnapshotIsKept() throws Exception {
-        try (BrokerFixture node = start();
-                Admin admin = node.admin()) {
-            node.topic("events", 1, topicSettings());
-            write(node, EVENTS, 0, 4);
-            awaitLocalStart(admin, EVENTS, 3);
-        }
-        try (Stream<Path> files = Files.walk(dir.resolve("data"))) {
-            for (Path file : files.toList()) {
-                Files.copy(
-                        file,
-                        dir.resolve("snapshot").resolve(dir.resolve("data").relativize(file)));
-            }
-        }
-        try (BrokerFixture node = start();
-                Admin admin = node.admin()) {
-            write(node, EVENTS, 4, 7);
-            awaitLocalStart(admin, EVENTS, 6);
-        }
-        List<Path> uploaded = objects();
-        Files.move(dir.resolve("data"), dir.resolve("lost"));
-        Files.move(dir.resolve("snapshot"), dir.resolve("data"));
-
-        try (BrokerFixture node = start("remote.storage.sweep.interval.ms", "1000");
-                Admin admin = node.admin()) {
-            write(node, EVENTS, 4, 13);
-            awaitLocalStart(admin, EVENTS, 12);
-
-            assertThat(Backups.command(node, "tiering", "status")).contains("the remote store is ahead");
-            assertThat(objects()).containsAll(uploaded);
-        }
-    }
-
     /** The backup has a long interval, so uploads and the local retention are faster than it. */
     @Test
     void theBackupDownloadsNothingFromTheRemoteStore() throws Exception {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.tailrace.browser;
+package io.tailrace.support;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -7,49 +7,71 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The network between a browser and a node, which can be cut. */
-final class Cable implements AutoCloseable {
+/** A TCP proxy on loopback between clients and a node. It can be cut, and led to another node. */
+public final class Cable implements AutoCloseable {
 
     private final ServerSocket server;
-    private final int target;
+
     private final Set<Socket> ends = ConcurrentHashMap.newKeySet();
-    private final AtomicLong toBrowser = new AtomicLong();
+    private final AtomicLong toClients = new AtomicLong();
+    private volatile int target;
     private volatile boolean cut;
     private volatile boolean blocksWebSockets;
 
-    Cable(int target) throws IOException {
+    /** Creates a cable that is cut until {@link #leadTo} names a target. */
+    public Cable() throws IOException {
+        this(FreePorts.one(), 0, true);
+    }
+
+    public Cable(int target) throws IOException {
+        this(0, target, false);
+    }
+
+    private Cable(int port, int target, boolean cut) throws IOException {
         this.target = target;
-        this.server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        this.cut = cut;
+        this.server = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
         Thread.ofVirtual().start(this::accept);
     }
 
-    int port() {
+    public String address() {
+        return "127.0.0.1:" + port();
+    }
+
+    /** Mends the cable, and leads new connections to this port. */
+    public synchronized void leadTo(int port) {
+        target = port;
+        cut = false;
+    }
+
+    public int port() {
         return server.getLocalPort();
     }
 
     /** Bytes from the node so far. */
-    long toBrowser() {
-        return toBrowser.get();
+    public long toClients() {
+        return toClients.get();
     }
 
     /** Breaks open connections, with their data in flight, and refuses new ones. */
-    void cut() {
+    public synchronized void cut() {
         cut = true;
         ends.forEach(Cable::drop);
     }
 
-    void mend() {
+    public void mend() {
         cut = false;
     }
 
     /** As a proxy that does not pass the header {@code Upgrade} on. */
-    void blockWebSockets(boolean blocks) {
+    public void blockWebSockets(boolean blocks) {
         blocksWebSockets = blocks;
     }
 
@@ -66,19 +88,30 @@ final class Cable implements AutoCloseable {
 
     private void join(Socket near) {
         try (near;
-                Socket far = new Socket(InetAddress.getLoopbackAddress(), target)) {
-            ends.add(near);
-            ends.add(far);
-            if (!cut) {
-                Thread back = Thread.ofVirtual().start(() -> carry(far, near, toBrowser));
+                Socket far = new Socket()) {
+            if (connect(near, far)) {
+                Thread back = Thread.ofVirtual().start(() -> carry(far, near, toClients));
                 carry(near, far, new AtomicLong());
                 back.join();
             }
         } catch (IOException | InterruptedException gone) {
             drop(near);
         } finally {
-            ends.remove(near);
+            ends.removeIf(Socket::isClosed);
         }
+    }
+
+    /** Returns false if the cable is cut. Synchronized, so that no connection to the old target survives a cut. */
+    private synchronized boolean connect(Socket near, Socket far) throws IOException {
+        if (cut) {
+            return false;
+        }
+        far.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target));
+        near.setTcpNoDelay(true);
+        far.setTcpNoDelay(true);
+        ends.add(near);
+        ends.add(far);
+        return true;
     }
 
     private void carry(Socket from, Socket to, AtomicLong carried) {
@@ -107,7 +140,7 @@ final class Cable implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException gone) {
-            // it is
+            // It is closed already.
         }
     }
 
