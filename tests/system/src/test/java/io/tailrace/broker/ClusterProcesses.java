@@ -241,6 +241,11 @@ public final class ClusterProcesses implements AutoCloseable {
         return places.stream().map(Place::kafka).collect(Collectors.joining(","));
     }
 
+    /** Returns stock clients with Kafka's defaults that bootstrap from all nodes. */
+    public StockClients clients() {
+        return StockClients.at(bootstrap());
+    }
+
     public int size() {
         return places.size();
     }

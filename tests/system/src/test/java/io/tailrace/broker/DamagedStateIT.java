@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import static io.tailrace.broker.StockClients.addUser;
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -31,9 +33,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.ElectionType;
@@ -222,11 +222,8 @@ final class DamagedStateIT {
 
     /** Commits an offset, registers a schema and revokes a token. Returns the token's authorization header. */
     private static String writeState(Admin admin, int port) throws Exception {
-        ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
-        admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("shop", scram, "secret")))
-                .all()
-                .get();
-        admin.createTopics(List.of(new NewTopic("news", 1, (short) 1))).all().get();
+        addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
+        createTopics(admin, new NewTopic("news", 1, (short) 1));
         await().until(() -> get(port, "/v1/topics", SHOP).body().contains("news"));
         commit(admin, "billing", 1_234);
         String schema = "{\"type\":\"record\",\"name\":\"R\",\"fields\":[{\"name\":\"amount\",\"type\":\"int\"}]}";

@@ -7,11 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.support.Http;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,10 +30,8 @@ class DiskSpaceIT {
             assertThat(Http.get(web + "/v1/admin/events").body()).contains("disk-full has begun: node 1: only ");
             assertThat(Http.get(web + "/metrics").body())
                     .contains("tailrace_problems{code=\"disk-full\",severity=\"critical\"} 1.0");
-            try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                    Map.of("bootstrap.servers", node.address(), "retries", 0, "enable.idempotence", false),
-                    new StringSerializer(),
-                    new StringSerializer())) {
+            try (KafkaProducer<String, String> producer =
+                    node.stringProducer("retries", "0", "enable.idempotence", "false")) {
                 assertThatThrownBy(() -> producer.send(new ProducerRecord<>("greetings", "hello"))
                                 .get(60, TimeUnit.SECONDS))
                         .hasMessageContaining("log.dir.min.free.bytes");

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import java.nio.file.Path;
-import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,10 +23,7 @@ final class ClientChannelsIT {
         Path checks = NodeTools.file("jose").getParent().getParent();
         try (BrokerFixture node = BrokerFixture.start(dir, "http.authentication", "basic");
                 Admin admin = node.admin()) {
-            ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("shop", scram, "secret")))
-                    .all()
-                    .get();
+            addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
 
             assertThat(NodeTools.run(checks, "node", "--test-reporter=tap", "on-a-node.js", node.web()))
                     .contains("# fail 0")

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import static io.tailrace.broker.StockClients.addUser;
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -21,12 +23,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -96,12 +95,11 @@ final class ConsoleClusterIT {
         try (Admin admin = cluster.admin()) {
             cluster.eventually(() -> assertThat(admin.describeCluster().nodes().get(15, TimeUnit.SECONDS))
                     .hasSize(NODES));
-            admin.createTopics(List.of(
-                            new NewTopic("spread", Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3))),
-                            new NewTopic("shop", 1, (short) 1),
-                            new NewTopic("counted", Map.of(0, List.of(1, 2, 3)))))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(
+                    admin,
+                    new NewTopic("spread", Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3))),
+                    new NewTopic("shop", 1, (short) 1),
+                    new NewTopic("counted", Map.of(0, List.of(1, 2, 3))));
         }
         write();
     }
@@ -211,10 +209,7 @@ final class ConsoleClusterIT {
     /** For one topic, from the second node. */
     private static String token(String topic) throws Exception {
         try (Admin admin = cluster.admin()) {
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                            "ada", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), "lovelace")))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            addUser(admin, "ada", ScramMechanism.SCRAM_SHA_256, "lovelace");
         }
         AtomicReference<String> token = new AtomicReference<>("");
         cluster.eventually(() -> token.set(token(2, topic)));
@@ -233,8 +228,7 @@ final class ConsoleClusterIT {
     }
 
     private static void write() throws Exception {
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", cluster.bootstrap()), new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = cluster.clients().stringProducer()) {
             for (int partition = 0; partition < NODES; partition++) {
                 producer.send(new ProducerRecord<>("spread", partition, "key", "value"))
                         .get(60, TimeUnit.SECONDS);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import static io.tailrace.broker.StockClients.committed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -117,11 +118,7 @@ final class ConsoleIT {
             browser.picture("reset");
             browser.named("button", "Reset").click();
             browser.until("the reset", () -> browser.shows("Offsets reset"));
-            assertThat(admin.listConsumerGroupOffsets("billing")
-                            .partitionsToOffsetAndMetadata()
-                            .get()
-                            .values())
-                    .allMatch(offset -> offset.offset() == 0);
+            assertThat(committed(admin, "billing").values()).allMatch(offset -> offset.offset() == 0);
 
             browser.open(node.web() + "#/topics/orders");
             browser.named("button", "More").click();

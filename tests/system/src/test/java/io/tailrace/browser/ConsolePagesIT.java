@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import static io.tailrace.broker.StockClients.committed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -115,11 +116,7 @@ final class ConsolePagesIT {
     }
 
     private static void write(String topic, int count) {
-        try (KafkaProducer<String, String> producer = node.textProducer()) {
-            for (int i = 0; i < count; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, "k", "{\"number\":" + i + "}"));
-            }
-        }
+        node.produce(count, i -> new ProducerRecord<>(topic, "k", "{\"number\":" + i + "}"));
     }
 
     private static void commit(String group, long offset) throws Exception {
@@ -358,10 +355,7 @@ final class ConsolePagesIT {
         browser.type(Keys.ENTER);
         browser.until("the group", () -> text("tbody").contains("newcomer"));
         try (Admin admin = node.admin()) {
-            assertThat(admin.listConsumerGroupOffsets("newcomer")
-                            .partitionsToOffsetAndMetadata()
-                            .get())
-                    .containsOnlyKeys(new TopicPartition("payments", 0));
+            assertThat(committed(admin, "newcomer")).containsOnlyKeys(new TopicPartition("payments", 0));
             // Other tests check the order of all groups.
             admin.deleteConsumerGroups(List.of("newcomer")).all().get();
         }

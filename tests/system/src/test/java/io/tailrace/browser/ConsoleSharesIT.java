@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -17,7 +18,6 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
@@ -44,11 +44,7 @@ final class ConsoleSharesIT {
             node.topic("mails", 1);
             node.topic("dlq.mails", 1, "errors.deadletterqueue.group.enable", "true");
             configure(node);
-            try (KafkaProducer<String, String> producer = node.textProducer()) {
-                for (int i = 0; i < 20; i++) {
-                    var unused = producer.send(new ProducerRecord<>("mails", "mira-" + i, "{\"number\":" + i + "}"));
-                }
-            }
+            node.produce(20, i -> new ProducerRecord<>("mails", "mira-" + i, "{\"number\":" + i + "}"));
             try (KafkaShareConsumer<String, String> consumer = join(node)) {
                 List<ConsumerRecord<String, String>> mails = poll(consumer);
                 mails.stream()
@@ -156,12 +152,7 @@ final class ConsoleSharesIT {
     private static void awaitLetters(BrokerFixture node, long count) throws Exception {
         TopicPartition letters = new TopicPartition("dlq.mails", 0);
         try (Admin admin = node.admin()) {
-            Eventually.await()
-                    .until(() -> admin.listOffsets(Map.of(letters, OffsetSpec.latest()))
-                                    .partitionResult(letters)
-                                    .get()
-                                    .offset()
-                            == count);
+            Eventually.await().until(() -> listOffset(admin, letters, OffsetSpec.latest()) == count);
         }
     }
 

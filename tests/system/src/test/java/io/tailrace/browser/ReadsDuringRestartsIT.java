@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -24,12 +25,10 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -85,9 +84,7 @@ final class ReadsDuringRestartsIT {
             try (Admin admin = nodes.admin()) {
                 nodes.eventually(
                         () -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
-                admin.createTopics(List.of(new NewTopic("t", 3, (short) 3).configs(Map.of("min.insync.replicas", "2"))))
-                        .all()
-                        .get();
+                createTopics(admin, new NewTopic("t", 3, (short) 3).configs(Map.of("min.insync.replicas", "2")));
             }
             write(nodes);
             browser.open("http://localhost:" + httpPorts.getFirst() + "/client.js");
@@ -147,8 +144,7 @@ final class ReadsDuringRestartsIT {
     }
 
     private void write(ClusterProcesses nodes) throws Exception {
-        try (var producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", nodes.bootstrap()), new StringSerializer(), new StringSerializer())) {
+        try (var producer = nodes.clients().stringProducer()) {
             int first = acknowledged;
             for (int i = first; i < first + RECORDS_PER_ROUND; i++) {
                 producer.send(new ProducerRecord<>("t", i % 3, "k", "record")).get();

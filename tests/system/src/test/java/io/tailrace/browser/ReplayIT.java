@@ -4,6 +4,7 @@ package io.tailrace.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +17,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,10 +77,8 @@ final class ReplayIT {
         }
         AtomicLong sent = new AtomicLong();
         AtomicBoolean enough = new AtomicBoolean();
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                        Map.of("bootstrap.servers", kafka, "linger.ms", "5", "buffer.memory", "16000000"),
-                        new StringSerializer(),
-                        new StringSerializer());
+        try (KafkaProducer<String, String> producer =
+                        StockClients.at(kafka).stringProducer("linger.ms", "5", "buffer.memory", "16000000");
                 Chromium browser = new Chromium()) {
             while (sent.get() < RECORDS / 2) {
                 send(producer, sent.getAndIncrement());

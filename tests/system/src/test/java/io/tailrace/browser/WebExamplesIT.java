@@ -10,7 +10,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -93,11 +92,7 @@ final class WebExamplesIT {
     @Test
     void chatHasOlderMessagesSignalsInvitationsAndALogout() throws Exception {
         String address = serve("chat");
-        try (KafkaProducer<String, String> producer = node.textProducer()) {
-            for (int i = 0; i < 45; i++) {
-                producer.send(new ProducerRecord<>("chat", "Ann and Cem", "{\"text\":\"note " + i + ".\"}"));
-            }
-        }
+        node.produce(45, i -> new ProducerRecord<>("chat", "Ann and Cem", "{\"text\":\"note " + i + ".\"}"));
         browser.open(address);
         browser.named("button", "Ann").click();
         browser.until("the current value of a key", () -> browser.shows("News for all"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -168,10 +169,7 @@ class AccessIT {
     }
 
     private static void user(String name, String password) throws Exception {
-        admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                        name, new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), password)))
-                .all()
-                .get();
+        addUser(admin, name, ScramMechanism.SCRAM_SHA_256, password);
     }
 
     private static void allow(String user, ResourceType type, PatternType pattern, String name, AclOperation operation)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import static io.tailrace.broker.StockClients.addUser;
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,9 +21,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -74,10 +74,7 @@ class AuditIT {
                 "true");
         admin = broker.admin();
         nodeId = admin.describeCluster().controller().get().idString();
-        admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                        "alice", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), PASSWORD)))
-                .all()
-                .get();
+        addUser(admin, "alice", ScramMechanism.SCRAM_SHA_256, PASSWORD);
     }
 
     @AfterAll
@@ -117,9 +114,7 @@ class AuditIT {
 
     @Test
     void recordsEachChangeAndEachRefusalWithoutAPassword() throws Exception {
-        admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1).configs(Map.of("retention.ms", "1000000"))))
-                .all()
-                .get();
+        createTopics(admin, new NewTopic("orders", 1, (short) 1).configs(Map.of("retention.ms", "1000000")));
         admin.createPartitions(Map.of("orders", NewPartitions.increaseTo(3)))
                 .all()
                 .get();

@@ -50,7 +50,6 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -147,8 +146,7 @@ class AuditedDayIT {
         done("DeleteTopics TOPIC orders", admin.deleteTopics(List.of("orders")).all());
 
         List<String> told = new ArrayList<>();
-        try (KafkaConsumer<String, String> reader = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", broker.address()), new StringDeserializer(), new StringDeserializer())) {
+        try (KafkaConsumer<String, String> reader = broker.stringConsumer()) {
             reader.assign(List.of(new TopicPartition("__audit", 0)));
             reader.seekToBeginning(reader.assignment());
             await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
@@ -240,10 +238,8 @@ class AuditedDayIT {
         tried(
                 "DeleteGroups GROUP shipping",
                 admin.deleteConsumerGroups(List.of("shipping")).all());
-        try (KafkaConsumer<String, String> member = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", broker.address(), "group.id", "packing", "group.instance.id", "packer"),
-                new StringDeserializer(),
-                new StringDeserializer())) {
+        try (KafkaConsumer<String, String> member =
+                broker.stringConsumer("group.id", "packing", "group.instance.id", "packer")) {
             member.subscribe(List.of("orders"));
             await().atMost(Duration.ofSeconds(60)).until(() -> {
                 member.poll(Duration.ofMillis(100));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,9 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -125,10 +124,7 @@ class ConsoleLoginIT {
                             new AccessControlEntry("Group:staff", "*", AclOperation.READ, AclPermissionType.ALLOW))))
                     .all()
                     .get();
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                            "robot", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), "secret")))
-                    .all()
-                    .get();
+            addUser(admin, "robot", ScramMechanism.SCRAM_SHA_256, "secret");
         }
     }
 

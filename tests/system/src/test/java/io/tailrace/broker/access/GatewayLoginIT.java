@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,9 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -58,10 +57,7 @@ class GatewayLoginIT {
         broker.topic("open", 1);
         broker.topic("closed", 1);
         try (Admin admin = broker.admin()) {
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                            "ada", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096), "löve:lace")))
-                    .all()
-                    .get();
+            addUser(admin, "ada", ScramMechanism.SCRAM_SHA_512, "löve:lace");
             admin.createAcls(List.of(new AclBinding(
                             new ResourcePattern(ResourceType.TOPIC, "open", PatternType.LITERAL),
                             new AccessControlEntry("User:ada", "*", AclOperation.READ, AclPermissionType.ALLOW))))

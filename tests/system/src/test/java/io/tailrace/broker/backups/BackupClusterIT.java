@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backups;
 
+import static io.tailrace.broker.StockClients.committed;
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.broker.backups.Backups.record;
 import static io.tailrace.broker.backups.Backups.records;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -116,11 +118,10 @@ final class BackupClusterIT {
         try (Admin admin = cluster.getFirst().admin();
                 KafkaProducer<byte[], byte[]> producer = cluster.getFirst().producer("transactional.id", "pay")) {
             Eventually.await().until(() -> admin.describeCluster().nodes().get().size() == 3);
-            admin.createTopics(List.of(
-                            new NewTopic(LONELY.topic(), Map.of(0, List.of(3))),
-                            new NewTopic(INPUT.topic(), Map.of(0, List.of(1)))))
-                    .all()
-                    .get();
+            createTopics(
+                    admin,
+                    new NewTopic(LONELY.topic(), Map.of(0, List.of(3))),
+                    new NewTopic(INPUT.topic(), Map.of(0, List.of(1))));
             producer.initTransactions();
             producer.beginTransaction();
             producer.send(record(LONELY, "k", "split")).get();
@@ -166,9 +167,7 @@ final class BackupClusterIT {
 
     /** The restored cluster has had no transaction, so its points go on. A group has read more than the backup has. */
     private static void loseTheOnlyReplica(List<BrokerFixture> cluster, Admin admin, Backups backups) throws Exception {
-        admin.createTopics(List.of(new NewTopic(LONELY.topic(), Map.of(0, List.of(1)))))
-                .all()
-                .get();
+        createTopics(admin, new NewTopic(LONELY.topic(), Map.of(0, List.of(1))));
         try (KafkaProducer<byte[], byte[]> producer = cluster.getFirst().producer()) {
             producer.send(record(LONELY, "k", "saved")).get();
             backups.awaitPoint();
@@ -182,10 +181,7 @@ final class BackupClusterIT {
     }
 
     private static OffsetAndMetadata position(Admin admin, String group) throws Exception {
-        return admin.listConsumerGroupOffsets(group)
-                .partitionsToOffsetAndMetadata()
-                .get()
-                .get(LONELY);
+        return committed(admin, group).get(LONELY);
     }
 
     /** Returns the points that were made while transactions ran. */
@@ -194,9 +190,7 @@ final class BackupClusterIT {
                 start("old", nodes().stream().map(backups::settings).toList(), 1));
         try (Admin admin = cluster.getFirst().admin();
                 ExecutorService threads = Executors.newCachedThreadPool()) {
-            admin.createTopics(List.of(new NewTopic("ledger", LEDGER.size(), (short) 3)))
-                    .all()
-                    .get();
+            createTopics(admin, new NewTopic("ledger", LEDGER.size(), (short) 3));
             int controller = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
             BrokerFixture staying = cluster.get(controller % 3);
             List<CompletableFuture<Void>> writers = WRITERS.stream()

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backups;
 
+import static io.tailrace.broker.StockClients.addUser;
+import static io.tailrace.broker.StockClients.committed;
 import static io.tailrace.broker.backups.Backups.command;
 import static io.tailrace.broker.backups.Backups.copy;
 import static io.tailrace.broker.backups.Backups.files;
@@ -32,9 +34,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
@@ -141,10 +141,7 @@ final class BackupIT {
                 .all()
                 .get();
         old.createAcls(List.of(RULE)).all().get();
-        old.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                        "alice", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), "password")))
-                .all()
-                .get();
+        addUser(old, "alice", ScramMechanism.SCRAM_SHA_256, "password");
         old.alterClientQuotas(List.of(new ClientQuotaAlteration(
                         ALICE, List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 1e6)))))
                 .all()
@@ -185,10 +182,7 @@ final class BackupIT {
                         .entities()
                         .get())
                 .containsEntry(ALICE, Map.of("producer_byte_rate", 1e6));
-        assertThat(admin.listConsumerGroupOffsets("billing")
-                        .partitionsToOffsetAndMetadata()
-                        .get())
-                .containsEntry(ORDERS, new OffsetAndMetadata(17, "note"));
+        assertThat(committed(admin, "billing")).containsEntry(ORDERS, new OffsetAndMetadata(17, "note"));
     }
 
     @Test
@@ -284,10 +278,7 @@ final class BackupIT {
 
             assertThat(records(node, TRIMMED)).isEqualTo(before.get(TRIMMED));
             assertThat(records(node, new TopicPartition("paid", 0))).containsExactly("0:p=committed");
-            assertThat(its.listConsumerGroupOffsets("billing")
-                            .partitionsToOffsetAndMetadata()
-                            .get())
-                    .containsEntry(ORDERS, new OffsetAndMetadata(17, "note"));
+            assertThat(committed(its, "billing")).containsEntry(ORDERS, new OffsetAndMetadata(17, "note"));
             try (KafkaProducer<byte[], byte[]> producer = node.producer()) {
                 assertThat(producer.send(record(EMPTIED, "k", "v")).get().offset())
                         .isEqualTo(100);

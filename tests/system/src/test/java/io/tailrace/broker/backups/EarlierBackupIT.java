@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backups;
 
+import static io.tailrace.broker.StockClients.committed;
 import static io.tailrace.broker.backups.Backups.command;
 import static io.tailrace.broker.backups.Backups.records;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,10 +76,7 @@ final class EarlierBackupIT {
                             .mapToObj(i -> i + ":k" + i + "=v" + i)
                             .toList());
             assertThat(records(node, new TopicPartition("payments", 0))).containsExactly("0:p=committed");
-            assertThat(admin.listConsumerGroupOffsets("billing")
-                            .partitionsToOffsetAndMetadata()
-                            .get()
-                            .get(ORDERS))
+            assertThat(committed(admin, "billing").get(ORDERS))
                     .extracting(OffsetAndMetadata::offset)
                     .isEqualTo(7L);
             assertThat(admin.describeUserScramCredentials().users().get()).containsExactly("alice");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
@@ -43,7 +44,7 @@ final class ChurnActivity extends Activity {
         deleteTopics();
         String name = PREFIX + begun++;
         NewTopic topic = new NewTopic(name, 1, (short) 3).configs(SecuredCluster.tiered(2_048, -1));
-        cluster.admin().createTopics(List.of(topic)).all().get();
+        createTopics(cluster.admin(), topic);
         List<String> values =
                 IntStream.range(0, RECORDS).mapToObj(it -> name + "/" + it).toList();
         Map<String, Object> config = cluster.client(SecuredCluster.APP);

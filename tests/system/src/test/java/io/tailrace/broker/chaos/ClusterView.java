@@ -2,6 +2,7 @@
 package io.tailrace.broker.chaos;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -174,9 +175,7 @@ final class ClusterView implements AutoCloseable {
         ExecutionException last = null;
         for (int attempt = 0; attempt < 15; attempt++) {
             try {
-                return admin.listConsumerGroupOffsets(group)
-                        .partitionsToOffsetAndMetadata()
-                        .get();
+                return StockClients.committed(admin, group);
             } catch (ExecutionException busy) {
                 last = busy;
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -64,9 +65,7 @@ class DiscoveryIT {
             awaitNodes(4, 4);
             awaitNodes(1, 4);
             try (Admin admin = cluster.admin(4)) {
-                admin.createTopics(List.of(new NewTopic("found", 4, (short) 4)))
-                        .all()
-                        .get(60, TimeUnit.SECONDS);
+                createTopics(admin, new NewTopic("found", 4, (short) 4));
                 assertThat(admin.describeCluster().nodes().get(60, TimeUnit.SECONDS))
                         .extracting(Node::host)
                         .containsExactlyInAnyOrderElementsOf(

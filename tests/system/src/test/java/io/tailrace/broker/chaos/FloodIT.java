@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
-import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -43,7 +38,7 @@ class FloodIT {
             try (Admin admin = cluster.admin()) {
                 cluster.eventually(
                         () -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
-                admin.createTopics(List.of(Flood.topic(TOPIC))).all().get();
+                createTopics(admin, Flood.topic(TOPIC));
                 cluster.eventually(() -> assertThat(stored(admin)).isZero());
 
                 cluster.eventually(
@@ -83,11 +78,8 @@ class FloodIT {
     }
 
     private static long stored(Admin admin) throws Exception {
-        Map<TopicPartition, OffsetSpec> ends = IntStream.range(0, Flood.PARTITIONS)
-                .boxed()
-                .collect(Collectors.toMap(i -> new TopicPartition(TOPIC, i), i -> OffsetSpec.latest()));
-        return admin.listOffsets(ends).all().get().values().stream()
-                .mapToLong(ListOffsetsResultInfo::offset)
+        return StockClients.endOffsets(admin, TOPIC, Flood.PARTITIONS).stream()
+                .mapToLong(Long::longValue)
                 .sum();
     }
 }

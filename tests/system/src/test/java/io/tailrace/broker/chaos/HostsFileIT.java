@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.ClusterProcesses.Place;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,9 +17,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -56,9 +56,8 @@ class HostsFileIT {
                     () -> assertThat(admin.describeCluster().nodes().get()).hasSize(2));
             NewTopic topic =
                     new NewTopic("orders", Map.of(0, List.of(2, 1))).configs(Map.of("min.insync.replicas", "2"));
-            admin.createTopics(List.of(topic)).all().get();
-            try (var producer = new KafkaProducer<>(
-                    Map.of("bootstrap.servers", cluster.address(1)), new StringSerializer(), new StringSerializer())) {
+            createTopics(admin, topic);
+            try (var producer = StockClients.at(cluster.address(1)).stringProducer()) {
                 assertThat(producer.send(new ProducerRecord<>("orders", "copied by node 1"))
                                 .get()
                                 .offset())

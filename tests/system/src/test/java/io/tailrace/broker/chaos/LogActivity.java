@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import io.tailrace.broker.StockClients;
 import io.tailrace.broker.chaos.Operation.Committed;
 import io.tailrace.broker.chaos.Operation.Mode;
 import io.tailrace.broker.chaos.Operation.Poll;
@@ -157,10 +158,7 @@ final class LogActivity extends Activity {
     }
 
     private static Map<TopicPartition, Long> committed(SecuredCluster of, String group) throws Exception {
-        Map<TopicPartition, OffsetAndMetadata> known = of.admin()
-                .listConsumerGroupOffsets(group)
-                .partitionsToOffsetAndMetadata()
-                .get();
+        Map<TopicPartition, OffsetAndMetadata> known = StockClients.committed(of.admin(), group);
         return PARTITIONS.stream()
                 .collect(Collectors.toMap(
                         it -> it,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.broker.StockClients.createTopics;
+
 import io.tailrace.broker.ClusterProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -274,7 +276,7 @@ final class Nemesis {
     private void flood() throws Exception {
         String topic = "flood-" + history.nowMs();
         try {
-            view.admin().createTopics(List.of(Flood.topic(topic))).all().get();
+            createTopics(view.admin(), Flood.topic(topic));
         } catch (ExecutionException e) {
             history.note("no flood, because the last fault left too few nodes: " + e.getCause());
             return;

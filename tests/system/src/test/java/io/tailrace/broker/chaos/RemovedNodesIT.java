@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -53,9 +54,7 @@ class RemovedNodesIT {
                 cluster.start(node, SETTINGS);
             }
             awaitNodes(cluster, admin, 3);
-            admin.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(3, 1), 1, List.of(2, 3)))))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("t", Map.of(0, List.of(3, 1), 1, List.of(2, 3))));
             cluster.stop(3);
             awaitNodes(cluster, admin, 2);
 
@@ -136,9 +135,7 @@ class RemovedNodesIT {
                 cluster.start(node, "replica.move.max.bytes.per.second", "1024", "node.replacement.ms", "1000");
             }
             awaitNodes(cluster, admin, 3);
-            admin.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(1, 3)))))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("t", Map.of(0, List.of(1, 3))));
             try (var producer = new KafkaProducer<>(
                     Map.<String, Object>of("bootstrap.servers", cluster.address(1)),
                     new ByteArraySerializer(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -377,9 +378,7 @@ final class SecuredCluster implements AutoCloseable {
     void createTopic(String name, int partitions, Map<String, String> config) throws InterruptedException {
         referee.await(name + " exists", () -> {
             if (!admin.listTopics().names().get().contains(name)) {
-                admin.createTopics(List.of(new NewTopic(name, partitions, (short) 3).configs(config)))
-                        .all()
-                        .get();
+                createTopics(admin, new NewTopic(name, partitions, (short) 3).configs(config));
             }
             return describe(name).partitions().stream().allMatch(it -> it.leader() != null) ? "" : "no leader";
         });

@@ -5,6 +5,7 @@ import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,14 +21,10 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -187,19 +184,10 @@ class ShareChaosIT {
 
     /** The offsets of the records that each group has among the dead letters. */
     private static Map<String, List<Long>> letters(String bootstrap) {
-        TopicPartition partition = new TopicPartition(LETTERS, 0);
         Map<String, List<Long>> offsets = new HashMap<>();
-        try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", bootstrap), new StringDeserializer(), new StringDeserializer())) {
-            consumer.assign(List.of(partition));
-            consumer.seekToBeginning(List.of(partition));
-            long end = consumer.endOffsets(List.of(partition)).get(partition);
-            while (consumer.position(partition) < end) {
-                for (ConsumerRecord<String, String> letter : consumer.poll(Duration.ofMillis(200))) {
-                    offsets.computeIfAbsent(origin(letter.headers(), "group"), first -> new ArrayList<>())
-                            .add(Long.valueOf(origin(letter.headers(), "offset")));
-                }
-            }
+        for (ConsumerRecord<String, String> letter : StockClients.at(bootstrap).readAll(LETTERS, 1)) {
+            offsets.computeIfAbsent(origin(letter.headers(), "group"), first -> new ArrayList<>())
+                    .add(Long.valueOf(origin(letter.headers(), "offset")));
         }
         return offsets;
     }
@@ -220,8 +208,8 @@ class ShareChaosIT {
 
         @Override
         void live(long untilMs) {
-            try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                    Map.of("bootstrap.servers", bootstrap), new StringSerializer(), new StringSerializer())) {
+            try (KafkaProducer<String, String> producer =
+                    StockClients.at(bootstrap).stringProducer()) {
                 while (lives(untilMs)) {
                     var unused = producer.send(
                             new ProducerRecord<>(TOPIC, "k" + random.nextInt(KEYS), "v"), (sent, failure) -> {

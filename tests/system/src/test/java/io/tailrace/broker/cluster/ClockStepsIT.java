@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.cluster;
 
+import static io.tailrace.broker.StockClients.createTopics;
+import static io.tailrace.broker.StockClients.listOffset;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -293,10 +295,7 @@ final class ClockStepsIT {
         try (var reader = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
             reader.assign(Set.of(compacted));
             cluster.eventually(() -> {
-                assertThat(admin.listOffsets(Map.of(limited, OffsetSpec.earliest()))
-                                .partitionResult(limited)
-                                .get(60, SECONDS)
-                                .offset())
+                assertThat(listOffset(admin, limited, OffsetSpec.earliest()))
                         .as("the log start under retention.bytes")
                         .isPositive();
                 reader.seek(compacted, 0);
@@ -318,7 +317,7 @@ final class ClockStepsIT {
     }
 
     private void create(NewTopic topic) throws Exception {
-        admin.createTopics(List.of(topic)).all().get(60, SECONDS);
+        createTopics(admin, topic);
     }
 
     private KafkaProducer<String, String> producer(Map<String, Object> settings) {

@@ -4,6 +4,7 @@ package io.tailrace.broker.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -212,10 +212,8 @@ class ClusterIT {
         allThere(1, 2, 3, 4);
         TopicPartition moving = new TopicPartition("moving", 0);
         try (Admin admin = cluster.admin(1, 3, 4);
-                KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
-                        Map.of("bootstrap.servers", cluster.address(1), "acks", "all"),
-                        new ByteArraySerializer(),
-                        new ByteArraySerializer())) {
+                KafkaProducer<byte[], byte[]> producer =
+                        StockClients.at(cluster.address(1)).producer("acks", "all")) {
             get(admin.createTopics(List.of(new NewTopic("moving", Map.of(0, List.of(1, 2)))))
                     .all());
             for (int i = 0; i < 50; i++) {

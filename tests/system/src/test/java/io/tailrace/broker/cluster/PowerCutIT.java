@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.cluster;
 
+import static io.tailrace.broker.StockClients.committed;
+import static io.tailrace.broker.StockClients.createTopics;
+import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -13,10 +16,8 @@ import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -45,9 +46,7 @@ final class PowerCutIT {
             try (Admin admin = nodes.admin()) {
                 nodes.eventually(
                         () -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
-                admin.createTopics(List.of(topic("one", 1), topic("two", 2)))
-                        .all()
-                        .get();
+                createTopics(admin, topic("one", 1), topic("two", 2));
                 leader = new LoneLeader(nodes, admin, HTTP_PORT);
                 writeToAll(nodes);
                 nodes.eventually(() ->
@@ -67,16 +66,10 @@ final class PowerCutIT {
                 nodes.eventually(() -> assertInSync(admin, 2));
                 writeToAll(nodes);
                 for (TopicPartition partition : PARTITIONS) {
-                    nodes.eventually(() -> assertThat(admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
-                                    .partitionResult(partition)
-                                    .get()
-                                    .offset())
+                    nodes.eventually(() -> assertThat(listOffset(admin, partition, OffsetSpec.latest()))
                             .isEqualTo(2));
                 }
-                assertThat(admin.listConsumerGroupOffsets("g")
-                                .partitionsToOffsetAndMetadata()
-                                .get())
-                        .isEqualTo(COMMITTED);
+                assertThat(committed(admin, "g")).isEqualTo(COMMITTED);
 
                 leader.assertReportsEnds(admin);
                 nodes.pause(2);
@@ -108,8 +101,7 @@ final class PowerCutIT {
     }
 
     private static void writeToAll(ClusterProcesses nodes) throws Exception {
-        try (var producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", nodes.bootstrap()), new StringSerializer(), new StringSerializer())) {
+        try (var producer = nodes.clients().stringProducer()) {
             for (TopicPartition to : PARTITIONS) {
                 producer.send(new ProducerRecord<>(to.topic(), to.partition(), "k", "v"))
                         .get();

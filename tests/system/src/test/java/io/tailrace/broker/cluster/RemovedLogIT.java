@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.cluster;
 
+import static io.tailrace.broker.StockClients.createTopics;
+import static io.tailrace.broker.StockClients.listOffset;
 import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -51,9 +53,7 @@ final class RemovedLogIT {
         second.join();
         try (Admin admin = nodes[1].admin()) {
             eventually(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(2));
-            admin.createTopics(List.of(new NewTopic("events", Map.of(0, List.of(1, 2)))))
-                    .all()
-                    .get();
+            createTopics(admin, new NewTopic("events", Map.of(0, List.of(1, 2))));
             try (KafkaProducer<byte[], byte[]> producer = nodes[1].producer("acks", "all")) {
                 producer.send(new ProducerRecord<>("events", new byte[1])).get();
             }
@@ -65,11 +65,7 @@ final class RemovedLogIT {
             eventually(() -> {
                 assertThat(ClusterProcesses.describe(admin, "events").partitions())
                         .allMatch(it -> it.isr().size() == 2);
-                assertThat(admin.listOffsets(Map.of(EVENTS, OffsetSpec.latest()))
-                                .partitionResult(EVENTS)
-                                .get()
-                                .offset())
-                        .isEqualTo(1);
+                assertThat(listOffset(admin, EVENTS, OffsetSpec.latest())).isEqualTo(1);
             });
         }
     }

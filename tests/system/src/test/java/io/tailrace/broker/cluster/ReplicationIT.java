@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.cluster;
 
+import static io.tailrace.broker.StockClients.createTopics;
+import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -82,9 +84,7 @@ class ReplicationIT {
         try (Admin admin = cluster.admin()) {
             cluster.eventually(() -> assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
                     .hasSize(3));
-            admin.createTopics(List.of(new NewTopic(topic, 1, (short) 3).configs(Map.of("min.insync.replicas", "2"))))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic(topic, 1, (short) 3).configs(Map.of("min.insync.replicas", "2")));
             cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
         }
     }
@@ -225,11 +225,7 @@ class ReplicationIT {
 
             assertThat(low).isEqualTo(15);
             cluster.eventually(() -> assertThat(partition(admin).leader().id()).isNotEqualTo(leader));
-            assertThat(admin.listOffsets(Map.of(partition, OffsetSpec.earliest()))
-                            .partitionResult(partition)
-                            .get(60, TimeUnit.SECONDS)
-                            .offset())
-                    .isEqualTo(15);
+            assertThat(listOffset(admin, partition, OffsetSpec.earliest())).isEqualTo(15);
             start(leader);
         }
     }
@@ -252,10 +248,7 @@ class ReplicationIT {
         List<Long> told = new ArrayList<>();
         try (Admin admin = cluster.admin()) {
             cluster.eventually(() -> {
-                told.add(admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
-                        .partitionResult(partition)
-                        .get(60, TimeUnit.SECONDS)
-                        .offset());
+                told.add(listOffset(admin, partition, OffsetSpec.latest()));
                 assertThat(partition(admin).isr()).hasSize(3);
             });
         }
@@ -268,10 +261,9 @@ class ReplicationIT {
     void aNodeThatIsStoppedHandsOverAndIsTrustedWhenItIsBack() throws Exception {
         topic = "handed-over";
         try (Admin admin = cluster.admin()) {
-            admin.createTopics(List.of(new NewTopic(topic, Map.of(0, List.of(2, 3, 1)))
-                            .configs(Map.of("min.insync.replicas", "3"))))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(
+                    admin,
+                    new NewTopic(topic, Map.of(0, List.of(2, 3, 1))).configs(Map.of("min.insync.replicas", "3")));
             cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
             cluster.stop(2);
             cluster.eventually(() -> {

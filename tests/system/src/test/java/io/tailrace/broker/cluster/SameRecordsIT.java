@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.cluster;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.support.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -213,9 +214,7 @@ final class SameRecordsIT {
     }
 
     private static TopicPartition create(String topic, Map<String, String> configs) throws Exception {
-        admin.createTopics(List.of(new NewTopic(topic, Map.of(0, List.of(1, 2, 3))).configs(new HashMap<>(configs))))
-                .all()
-                .get();
+        createTopics(admin, new NewTopic(topic, Map.of(0, List.of(1, 2, 3))).configs(new HashMap<>(configs)));
         return new TopicPartition(topic, 0);
     }
 

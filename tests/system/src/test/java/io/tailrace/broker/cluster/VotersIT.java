@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.cluster;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.support.Eventually.await;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
@@ -26,7 +27,6 @@ import org.apache.kafka.clients.admin.RaftVoterEndpoint;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -72,8 +72,7 @@ class VotersIT {
             cluster.eventually(() -> assertThat(metrics(httpPort))
                     .contains("tailrace_cluster_voters_rack_at_risk 0.0", "partitions_rack_at_risk 0.0"));
 
-            try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                    Map.of("bootstrap.servers", cluster.bootstrap()), new StringSerializer(), new StringSerializer())) {
+            try (KafkaProducer<String, String> producer = cluster.clients().stringProducer()) {
                 writeToAllPartitions(producer);
                 long startNs = System.nanoTime();
                 cluster.kill(1);
@@ -136,7 +135,7 @@ class VotersIT {
 
     private static void createOrders(Admin admin) throws Exception {
         NewTopic orders = new NewTopic("orders", PARTITIONS, (short) 3).configs(Map.of("min.insync.replicas", "2"));
-        admin.createTopics(List.of(orders)).all().get(60, SECONDS);
+        createTopics(admin, orders);
     }
 
     private static QuorumInfo quorum(Admin admin) throws Exception {

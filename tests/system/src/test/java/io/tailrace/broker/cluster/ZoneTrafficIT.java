@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.cluster;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -113,9 +114,7 @@ final class ZoneTrafficIT {
                     "share.coordinator.state.topic.num.partitions=3",
                     "broker.session.timeout.ms=120000"));
             try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrap()))) {
-                admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3)))
-                        .all()
-                        .get(60, SECONDS);
+                createTopics(admin, new NewTopic(TOPIC, PARTITIONS, (short) 3));
                 assertThat(crossingShares("Kafka", kafka.bootstrap(), admin)).allMatch(it -> it > 0.05);
             }
         }

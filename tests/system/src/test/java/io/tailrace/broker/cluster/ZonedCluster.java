@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.cluster;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -67,7 +68,7 @@ final class ZonedCluster implements AutoCloseable {
 
     /** Returns when every node knows the topic. */
     void create(NewTopic topic) throws Exception {
-        admin.createTopics(List.of(topic)).all().get(60, TimeUnit.SECONDS);
+        createTopics(admin, topic);
         for (int node = 1; node <= layout.length(); node++) {
             String url = web(node) + "/v1/admin/topics/" + topic.name();
             nodes.eventually(() -> assertThat(Http.get(url).statusCode()).isEqualTo(200));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.durable;
 
+import static io.tailrace.broker.StockClients.listOffset;
 import static io.tailrace.broker.durable.StreamClient.JSON;
 import static io.tailrace.broker.durable.StreamClient.TEXT;
 import static io.tailrace.broker.durable.StreamClient.offset;
@@ -167,11 +168,7 @@ final class StoredStreamsIT {
             streams.put("filler", TEXT, MEGABYTE);
             streams.post("filler", TEXT, MEGABYTE);
             await().atMost(Duration.ofMinutes(2))
-                    .until(() -> admin.listOffsets(Map.of(partition, OffsetSpec.earliestLocal()))
-                                    .partitionResult(partition)
-                                    .get()
-                                    .offset()
-                            > 0);
+                    .until(() -> listOffset(admin, partition, OffsetSpec.earliestLocal()) > 0);
             List<Path> objects;
             try (Stream<Path> files = Files.walk(dir.resolve("store"))) {
                 objects = files.filter(file -> file.toFile().length() > MEGABYTE.length())

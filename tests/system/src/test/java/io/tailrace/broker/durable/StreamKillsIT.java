@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.durable;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.client.RecordFormat.strings;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -30,10 +34,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -86,7 +88,7 @@ final class StreamKillsIT {
             cluster.eventually(
                     TIMEOUT, () -> assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
                             .hasSize(3));
-            admin.createTopics(List.of(topic)).all().get();
+            createTopics(admin, topic);
             for (String name : List.of("js", "py")) {
                 cluster.eventually(TIMEOUT, () -> assertThat(new StreamClient(ports[0])
                                 .put(name, StreamClient.JSON, "")
@@ -189,22 +191,9 @@ final class StreamKillsIT {
 
     /** Returns the messages of each stream, as a stock Kafka consumer reads them. */
     private static Map<String, List<String>> consume(ClusterProcesses cluster) {
-        Map<String, List<String>> streams = new HashMap<>();
-        TopicPartition partition = new TopicPartition(TOPIC, 0);
-        Map<String, Object> config = Map.of("bootstrap.servers", cluster.bootstrap(), "auto.offset.reset", "earliest");
-        try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
-            consumer.assign(List.of(partition));
-            long end = consumer.endOffsets(List.of(partition)).get(partition);
-            while (consumer.position(partition) < end) {
-                for (var record : consumer.poll(Duration.ofSeconds(1))) {
-                    if (!record.value().isEmpty()) {
-                        streams.computeIfAbsent(record.key(), key -> new ArrayList<>())
-                                .add(record.value());
-                    }
-                }
-            }
-        }
-        return streams;
+        return cluster.clients().readAll(TOPIC, 1).stream()
+                .filter(record -> !record.value().isEmpty())
+                .collect(groupingBy(ConsumerRecord::key, mapping(ConsumerRecord::value, toList())));
     }
 
     private void assertFollowed(String writer, String reader, List<String> stored) throws IOException {

@@ -9,12 +9,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.StockClients;
 import io.tailrace.cluster.metadata.StreamTopics;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -141,14 +141,10 @@ final class StreamLifetimesIT {
     }
 
     private static List<String> values(TopicPartition partition) {
-        List<String> values = new ArrayList<>();
         try (KafkaConsumer<byte[], byte[]> consumer = node.consumer(partition)) {
-            long end = consumer.endOffsets(List.of(partition)).get(partition);
-            while (consumer.position(partition) < end) {
-                consumer.poll(Duration.ofMillis(100))
-                        .forEach(it -> values.add(it.value() == null ? "" : new String(it.value(), UTF_8)));
-            }
+            return StockClients.readAll(consumer).stream()
+                    .map(it -> it.value() == null ? "" : new String(it.value(), UTF_8))
+                    .toList();
         }
-        return values;
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.durable;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.broker.durable.StreamClient.JSON;
 import static io.tailrace.broker.durable.StreamClient.offset;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,9 +54,7 @@ final class StreamUpgradeIT {
             for (String topic : TOPICS) {
                 NewTopic created = new NewTopic(topic, Map.of(0, List.of(offsets.size() + 1)))
                         .configs(Map.of(StreamTopics.KEY, "true"));
-                cluster.eventually(
-                        TIMEOUT,
-                        () -> admin.createTopics(List.of(created)).all().get());
+                cluster.eventually(TIMEOUT, () -> createTopics(admin, created));
                 StreamClient streams = new StreamClient(ports[2], topic);
                 cluster.eventually(
                         TIMEOUT, () -> assertThat(streams.put("s", JSON, "").statusCode())

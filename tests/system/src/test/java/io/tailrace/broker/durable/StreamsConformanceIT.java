@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.durable;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -72,7 +73,7 @@ final class StreamsConformanceIT {
                 cluster.eventually(
                         () -> assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
                                 .hasSize(3));
-                admin.createTopics(List.of(topic)).all().get();
+                createTopics(admin, topic);
             }
             cluster.eventually(() -> assertThat(new StreamClient(port)
                             .put("first", "text/plain", "")

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
@@ -322,17 +324,14 @@ final class AdminIT {
     }
 
     private static Map<TopicPartition, Long> committed(String group) throws Exception {
-        return admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().entrySet().stream()
+        return StockClients.committed(admin, group).entrySet().stream()
                 .collect(java.util.stream.Collectors.toMap(
                         Map.Entry::getKey, entry -> entry.getValue().offset()));
     }
 
     private static long start(String topic) throws Exception {
         TopicPartition partition = new TopicPartition(topic, 0);
-        return admin.listOffsets(Map.of(partition, org.apache.kafka.clients.admin.OffsetSpec.earliest()))
-                .partitionResult(partition)
-                .get()
-                .offset();
+        return listOffset(admin, partition, org.apache.kafka.clients.admin.OffsetSpec.earliest());
     }
 
     /** Keys without a meaning here are stored and described anyway: tools and operators set them for Kafka. */

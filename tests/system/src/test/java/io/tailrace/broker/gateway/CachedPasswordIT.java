@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.broker.gateway.TokenIssuer.hello;
 import static io.tailrace.broker.gateway.TokenIssuer.send;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -12,9 +13,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -37,10 +36,7 @@ final class CachedPasswordIT {
         issuer.broker().topic("open", 1);
         issuer.broker().topic("closed", 1);
         try (Admin admin = issuer.broker().admin()) {
-            ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("ada", scram, "secret")))
-                    .all()
-                    .get();
+            addUser(admin, "ada", ScramMechanism.SCRAM_SHA_512, "secret");
         }
         token = issuer.token("{'name':'mira','topics':['open'],'access':'read'}");
     }

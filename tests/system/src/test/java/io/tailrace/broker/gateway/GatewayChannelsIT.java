@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.addUser;
+import static io.tailrace.broker.StockClients.createTopics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,26 +15,18 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -61,16 +55,11 @@ final class GatewayChannelsIT {
         try (Admin admin = cluster.admin()) {
             cluster.eventually(
                     () -> assertThat(admin.describeCluster().nodes().get()).hasSize(NODES.size()));
-            ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("shop", scram, "secret")))
-                    .all()
-                    .get();
+            addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
             Map<String, String> compacted = Map.of(
                     "cleanup.policy", "compact", "segment.bytes", "1048576", "min.cleanable.dirty.ratio", "0.01");
-            admin.createTopics(List.of(
-                            new NewTopic("chat", 1, (short) 3), new NewTopic("state", 2, (short) 3).configs(compacted)))
-                    .all()
-                    .get();
+            createTopics(
+                    admin, new NewTopic("chat", 1, (short) 3), new NewTopic("state", 2, (short) 3).configs(compacted));
         }
         awaitAllInSync();
     }
@@ -223,10 +212,7 @@ final class GatewayChannelsIT {
     /** Writes some megabytes in transactions, of which every third is aborted. Returns the number of committed records. */
     private static long write(Random random) {
         long committed = 0;
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", cluster.bootstrap(), "transactional.id", "state"),
-                new StringSerializer(),
-                new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = cluster.clients().stringProducer("transactional.id", "state")) {
             producer.initTransactions();
             for (int transaction = 0; transaction < 6; transaction++) {
                 int records = random.nextInt(600, 900);
@@ -287,25 +273,6 @@ final class GatewayChannelsIT {
     }
 
     private static List<ConsumerRecord<String, String>> consume(String topic, int partitionCount) {
-        Map<String, Object> settings = Map.of(
-                "bootstrap.servers",
-                cluster.bootstrap(),
-                "isolation.level",
-                "read_committed",
-                "auto.offset.reset",
-                "earliest");
-        List<ConsumerRecord<String, String>> records = new ArrayList<>();
-        try (KafkaConsumer<String, String> consumer =
-                new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
-            List<TopicPartition> partitions = IntStream.range(0, partitionCount)
-                    .mapToObj(partition -> new TopicPartition(topic, partition))
-                    .toList();
-            consumer.assign(partitions);
-            Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
-            while (partitions.stream().anyMatch(it -> consumer.position(it) < ends.get(it))) {
-                consumer.poll(Duration.ofMillis(100)).forEach(records::add);
-            }
-        }
-        return records;
+        return cluster.clients().readAll(topic, partitionCount, "isolation.level", "read_committed");
     }
 }

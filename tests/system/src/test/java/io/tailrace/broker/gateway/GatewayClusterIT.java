@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -27,7 +28,6 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -82,9 +82,7 @@ final class GatewayClusterIT {
     /** With leaders on all nodes, and every node knowing it. */
     private static void create(String topic, int partitions, int replicas) throws Exception {
         try (Admin admin = cluster.admin()) {
-            admin.createTopics(List.of(new NewTopic(topic, partitions, (short) replicas)))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic(topic, partitions, (short) replicas));
         }
         for (int node = 1; node <= NODES; node++) {
             int asked = node;
@@ -191,8 +189,7 @@ final class GatewayClusterIT {
     /** One record for each partition, by a Kafka client; values by partition and offset. */
     private static Map<String, String> produce(String topic, String prefix) throws Exception {
         Map<String, String> written = new HashMap<>();
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", cluster.bootstrap()), new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = cluster.clients().stringProducer()) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 String value = prefix + "-" + partition;
                 long offset = producer.send(new ProducerRecord<>(topic, partition, null, value))
@@ -386,10 +383,8 @@ final class GatewayClusterIT {
         }
         int other = 1 + leader % NODES;
         try (Socket socket = greeted(other);
-                KafkaProducer<String, String> producer = new KafkaProducer<>(
-                        Map.of("bootstrap.servers", cluster.bootstrap(), "delivery.timeout.ms", "120000"),
-                        new StringSerializer(),
-                        new StringSerializer())) {
+                KafkaProducer<String, String> producer =
+                        cluster.clients().stringProducer("delivery.timeout.ms", "120000")) {
             socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"moving\",\"from\":\"earliest\","
                     + "\"credit\":{\"records\":10000,\"bytes\":1000000}}");
             for (int i = 0; i < 100; i++) {

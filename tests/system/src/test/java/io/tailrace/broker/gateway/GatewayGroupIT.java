@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Broker;
@@ -267,9 +268,7 @@ final class GatewayGroupIT {
     }
 
     private static void topic(String name) throws Exception {
-        admin.createTopics(List.of(new NewTopic(name, PARTITIONS, (short) 1)))
-                .all()
-                .get();
+        createTopics(admin, new NewTopic(name, PARTITIONS, (short) 1));
     }
 
     private static void produce(String topic, int from, int to) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Broker;
@@ -487,9 +488,7 @@ final class GatewayIT {
     }
 
     private static void create(String topic, int partitions) throws Exception {
-        admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1)))
-                .all()
-                .get();
+        createTopics(admin, new NewTopic(topic, partitions, (short) 1));
     }
 
     private static void produce(String topic, int from, int to) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,12 +27,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -61,13 +59,9 @@ final class GatewayKeysIT {
     static void start() throws Exception {
         broker = BrokerFixture.start(dir, "http.authentication", "basic");
         try (Admin admin = broker.admin()) {
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                            "shop", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096), "secret")))
-                    .all()
-                    .get();
+            addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
         }
-        producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", broker.address()), new StringSerializer(), new StringSerializer());
+        producer = broker.stringProducer();
         broker.topic("chat", 3);
         for (int i = 0; i < 300; i++) {
             String key = new String[] {"mira", "room7/ada", "zoe", null, "zo"}[i % 5];

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -12,7 +14,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,9 +25,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -100,9 +98,7 @@ class PublishKillIT {
 
     private void topic() throws Exception {
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port))) {
-            admin.createTopics(List.of(new NewTopic("once", PARTITIONS, (short) 1)))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("once", PARTITIONS, (short) 1));
         }
     }
 
@@ -161,27 +157,17 @@ class PublishKillIT {
     }
 
     private void check() {
-        List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
-                .mapToObj(index -> new TopicPartition("once", index))
-                .toList();
         List<Integer> values = new ArrayList<>();
         Map<Integer, Integer> lastOfPartition = new HashMap<>();
-        try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", "127.0.0.1:" + port), new StringDeserializer(), new StringDeserializer())) {
-            consumer.assign(partitions);
-            consumer.seekToBeginning(partitions);
-            Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
-            while (partitions.stream().anyMatch(it -> consumer.position(it) < ends.get(it))) {
-                for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
-                    int value = Integer.parseInt(record.value());
-                    JsonObject answer = answers.get(value);
-                    assertThat(answer.getInteger("partition")).isEqualTo(record.partition());
-                    assertThat(answer.getLong("offset", record.offset())).isEqualTo(record.offset());
-                    assertThat(value).isGreaterThan(lastOfPartition.getOrDefault(record.partition(), 0));
-                    lastOfPartition.put(record.partition(), value);
-                    values.add(value);
-                }
-            }
+        for (ConsumerRecord<String, String> record :
+                StockClients.at("127.0.0.1:" + port).readAll("once", PARTITIONS)) {
+            int value = Integer.parseInt(record.value());
+            JsonObject answer = answers.get(value);
+            assertThat(answer.getInteger("partition")).isEqualTo(record.partition());
+            assertThat(answer.getLong("offset", record.offset())).isEqualTo(record.offset());
+            assertThat(value).isGreaterThan(lastOfPartition.getOrDefault(record.partition(), 0));
+            lastOfPartition.put(record.partition(), value);
+            values.add(value);
         }
         assertThat(values)
                 .containsExactlyInAnyOrderElementsOf(

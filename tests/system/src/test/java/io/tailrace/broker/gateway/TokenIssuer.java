@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,9 +15,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 
 /** A node that requires a login, and a backend that issues tokens for it. JSON is written with single quotes. */
 public record TokenIssuer(BrokerFixture broker) implements AutoCloseable {
@@ -27,10 +26,7 @@ public record TokenIssuer(BrokerFixture broker) implements AutoCloseable {
     public static TokenIssuer start(Path dir) throws Exception {
         BrokerFixture broker = BrokerFixture.start(dir, "http.authentication", "basic");
         try (Admin admin = broker.admin()) {
-            ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("backend", scram, "secret")))
-                    .all()
-                    .get();
+            addUser(admin, "backend", ScramMechanism.SCRAM_SHA_512, "secret");
         }
         return new TokenIssuer(broker);
     }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.group;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import io.tailrace.broker.group.ConsumerFleet.Protocol;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.broker.share.ShareFleet;
@@ -80,7 +82,7 @@ class ClusterGroupsIT {
         try (Admin admin = cluster.admin()) {
             cluster.eventually(() -> assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
                     .hasSize(3));
-            admin.createTopics(List.of(new NewTopic("t", 2, (short) 3))).all().get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("t", 2, (short) 3));
         }
     }
 
@@ -111,12 +113,6 @@ class ClusterGroupsIT {
                                 new TopicPartition("t", 0), new OffsetAndMetadata(offset, Optional.of(3), "note"),
                                 new TopicPartition("t", 1), new OffsetAndMetadata(offset + 1)))
                 .all()
-                .get(60, TimeUnit.SECONDS);
-    }
-
-    private static Map<TopicPartition, OffsetAndMetadata> offsets(Admin admin, String group) throws Exception {
-        return admin.listConsumerGroupOffsets(group)
-                .partitionsToOffsetAndMetadata()
                 .get(60, TimeUnit.SECONDS);
     }
 
@@ -243,13 +239,13 @@ class ClusterGroupsIT {
             throws Exception {
         for (int i = 0; i < GROUPS - 3; i++) {
             String group = groups.get(i);
-            assertThat(offsets(admin, group).get(new TopicPartition("t", 0)))
+            assertThat(StockClients.committed(admin, group).get(new TopicPartition("t", 0)))
                     .isEqualTo(new OffsetAndMetadata(10 + i + 100L * (node - 1), Optional.of(3), "note"));
             commit(admin, group, 10 + i + 100L * node);
             admin.deleteConsumerGroupOffsets(group, Set.of(new TopicPartition("t", 1)))
                     .all()
                     .get(60, TimeUnit.SECONDS);
-            assertThat(offsets(elsewhere, group))
+            assertThat(StockClients.committed(elsewhere, group))
                     .containsOnlyKeys(new TopicPartition("t", 0))
                     .hasEntrySatisfying(new TopicPartition("t", 0), found -> assertThat(found.offset())
                             .isEqualTo(10 + group(group) + 100L * node));
@@ -335,9 +331,7 @@ class ClusterGroupsIT {
     void aShareGroupGoesOnWhereItWasWhenThePartitionsItLivesOnMove() throws Exception {
         try (Admin admin = cluster.admin();
                 ShareFleet fleet = new ShareFleet(cluster.bootstrap(), "sharers", "to-share")) {
-            admin.createTopics(List.of(new NewTopic("to-share", 1, (short) 3)))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("to-share", 1, (short) 3));
             fleet.join(2);
             fleet.produce(500);
             fleet.untilRead(300);

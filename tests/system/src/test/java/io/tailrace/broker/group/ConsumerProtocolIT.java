@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.group;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Broker;
+import io.tailrace.broker.StockClients;
 import io.tailrace.broker.config.BrokerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +29,6 @@ import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -87,8 +88,7 @@ final class ConsumerProtocolIT {
     }
 
     private void produce(String topic, int partitions, int from, int to) throws Exception {
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", address), new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = StockClients.at(address).stringProducer()) {
             for (int i = from; i < to; i++) {
                 producer.send(new ProducerRecord<>(topic, i % partitions, null, "v" + i));
             }
@@ -105,7 +105,7 @@ final class ConsumerProtocolIT {
 
     @Test
     void sharesATopicRebalancesAndResumesFromCommittedOffsets() throws Exception {
-        admin.createTopics(List.of(new NewTopic("t", 6, (short) 1))).all().get();
+        createTopics(admin, new NewTopic("t", 6, (short) 1));
         produce("t", 6, 0, 60);
         List<String> values = new ArrayList<>();
         KafkaConsumer<String, String> a = consumer(Map.of());
@@ -162,9 +162,7 @@ final class ConsumerProtocolIT {
 
     @Test
     void matchesPatternsOnTheServer() throws Exception {
-        admin.createTopics(List.of(new NewTopic("app-1", 2, (short) 1), new NewTopic("other", 1, (short) 1)))
-                .all()
-                .get();
+        createTopics(admin, new NewTopic("app-1", 2, (short) 1), new NewTopic("other", 1, (short) 1));
         KafkaConsumer<String, String> a = consumer(Map.of("group.remote.assignor", "range"));
         a.subscribe(new SubscriptionPattern("app-.*"));
         pollUntil(() -> a.assignment().size() == 2, new ArrayList<>());
@@ -173,7 +171,7 @@ final class ConsumerProtocolIT {
 
     @Test
     void keepsThePartitionsOfAStaticMemberThatComesBack() throws Exception {
-        admin.createTopics(List.of(new NewTopic("t", 4, (short) 1))).all().get();
+        createTopics(admin, new NewTopic("t", 4, (short) 1));
         KafkaConsumer<String, String> a = consumer(Map.of("group.instance.id", "one"));
         KafkaConsumer<String, String> b = consumer(Map.of("group.instance.id", "two"));
         a.subscribe(List.of("t"));
@@ -190,7 +188,7 @@ final class ConsumerProtocolIT {
 
     @Test
     void takesOverTheOffsetsOfAClassicGroup() throws Exception {
-        admin.createTopics(List.of(new NewTopic("t", 2, (short) 1))).all().get();
+        createTopics(admin, new NewTopic("t", 2, (short) 1));
         produce("t", 2, 0, 10);
         List<String> values = new ArrayList<>();
         KafkaConsumer<String, String> classic = consumer(Map.of("group.protocol", "classic"));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.StockClients;
 import io.tailrace.broker.net.RawClient;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -235,9 +236,7 @@ final class GroupRulesIT {
     }
 
     private static Map<TopicPartition, OffsetAndMetadata> committed(String group) throws Exception {
-        return admin.listConsumerGroupOffsets(group)
-                .partitionsToOffsetAndMetadata()
-                .get(60, TimeUnit.SECONDS);
+        return StockClients.committed(admin, group);
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.metrics;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,7 +20,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -61,14 +61,8 @@ final class JmxIT {
             cluster.eventually(() -> assertThat(sum("kafka_controller_kafkacontroller_activebrokercount", 1, 2, 3))
                     .isEqualTo(3));
             try (Admin admin = cluster.admin();
-                    KafkaProducer<String, String> producer = new KafkaProducer<>(
-                            Map.of("bootstrap.servers", cluster.bootstrap()),
-                            new StringSerializer(),
-                            new StringSerializer())) {
-                admin.createTopics(List.of(
-                                new NewTopic("watched", 6, (short) 3).configs(Map.of("min.insync.replicas", "2"))))
-                        .all()
-                        .get();
+                    KafkaProducer<String, String> producer = cluster.clients().stringProducer()) {
+                createTopics(admin, new NewTopic("watched", 6, (short) 3).configs(Map.of("min.insync.replicas", "2")));
                 producer.send(new ProducerRecord<>("watched", 0, "key", "value"))
                         .get();
             }

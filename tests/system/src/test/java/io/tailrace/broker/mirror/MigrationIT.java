@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.StockClients;
 import io.tailrace.broker.ecosystem.ConnectWorker;
 import io.tailrace.support.Cable;
 import io.tailrace.support.KafkaCluster;
@@ -26,7 +27,6 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -129,10 +129,8 @@ final class MigrationIT {
 
     /** Writes each number to the topic of Streams and to the file of Connect. */
     private Void write(String address, Path input) throws IOException {
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", address, "delivery.timeout.ms", 600_000),
-                new StringSerializer(),
-                new StringSerializer())) {
+        try (KafkaProducer<String, String> producer =
+                StockClients.at(address).stringProducer("delivery.timeout.ms", "600000")) {
             for (int number = 0; writes; sent = ++number) {
                 var unused = producer.send(
                         new ProducerRecord<>("load", number % PARTITIONS, "key" + number % PARTITIONS, "" + number));

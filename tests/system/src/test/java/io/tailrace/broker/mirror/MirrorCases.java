@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -24,9 +25,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -307,11 +306,7 @@ abstract class MirrorCases {
     }
 
     private void user(String name) throws Exception {
-        source.admin
-                .alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                        name, new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), PASSWORD)))
-                .all()
-                .get();
+        addUser(source.admin, name, ScramMechanism.SCRAM_SHA_256, PASSWORD);
     }
 
     @Test

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.broker.StockClients.createTopics;
+import static io.tailrace.broker.StockClients.listOffset;
 import static io.tailrace.support.Eventually.TIMEOUT;
 import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.StockClients;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.broker.command.TypedLine;
 import io.tailrace.protocol.record.RecordBatchView;
@@ -91,9 +94,7 @@ final class MirrorClients implements AutoCloseable {
     TopicPartition topic(String name, int partitions, String... settings) throws Exception {
         Map<String, String> configs = new HashMap<>();
         pairs(settings).forEach((key, value) -> configs.put(key, value.toString()));
-        admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1).configs(configs)))
-                .all()
-                .get();
+        createTopics(admin, new NewTopic(name, partitions, (short) 1).configs(configs));
         TopicPartition last = new TopicPartition(name, partitions - 1);
         eventually(() -> assertThat(end(last)).isZero());
         return new TopicPartition(name, 0);
@@ -146,17 +147,11 @@ final class MirrorClients implements AutoCloseable {
     }
 
     long start(TopicPartition partition) throws Exception {
-        return admin.listOffsets(Map.of(partition, OffsetSpec.earliest()))
-                .partitionResult(partition)
-                .get()
-                .offset();
+        return listOffset(admin, partition, OffsetSpec.earliest());
     }
 
     long end(TopicPartition partition) throws Exception {
-        return admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
-                .partitionResult(partition)
-                .get()
-                .offset();
+        return listOffset(admin, partition, OffsetSpec.latest());
     }
 
     void commit(String group, TopicPartition partition, long offset) throws Exception {
@@ -166,9 +161,7 @@ final class MirrorClients implements AutoCloseable {
     }
 
     Map<TopicPartition, OffsetAndMetadata> committed(String group) throws Exception {
-        return admin.listConsumerGroupOffsets(group)
-                .partitionsToOffsetAndMetadata()
-                .get();
+        return StockClients.committed(admin, group);
     }
 
     /** Returns the start offsets of a share group. */

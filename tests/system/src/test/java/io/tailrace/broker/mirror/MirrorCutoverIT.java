@@ -5,6 +5,7 @@ import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.Cable;
 import io.tailrace.support.KafkaCluster;
 import java.nio.file.Path;
@@ -26,7 +27,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -210,8 +210,7 @@ final class MirrorCutoverIT {
         }
 
         private KafkaProducer<String, String> producer() {
-            return new KafkaProducer<>(
-                    Map.of("bootstrap.servers", address), new StringSerializer(), new StringSerializer());
+            return StockClients.at(address).stringProducer();
         }
 
         private ProducerRecord<String, String> record(int number) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -71,12 +72,10 @@ final class MirrorOfKafkaClusterIT {
         kafka.start("auto.leader.rebalance.enable=false");
         eventually(
                 () -> assertThat(source.admin.describeCluster().nodes().get()).hasSize(3));
-        source.admin
-                .createTopics(List.of(
-                        new NewTopic("orders", Map.of(0, List.of(1, 2, 3), 1, List.of(2, 3, 1), 2, List.of(3, 1, 2))),
-                        new NewTopic("fragile", Map.of(0, List.of(2, 1)))))
-                .all()
-                .get();
+        createTopics(
+                source.admin,
+                new NewTopic("orders", Map.of(0, List.of(1, 2, 3), 1, List.of(2, 3, 1), 2, List.of(3, 1, 2))),
+                new NewTopic("fragile", Map.of(0, List.of(2, 1))));
         write(source, "first");
         source.write(FRAGILE, "kept", 10);
         for (String group : NAMES) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import static io.tailrace.broker.StockClients.createTopics;
+import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeProcess;
@@ -57,7 +59,7 @@ final class DrainIT {
     void start() throws Exception {
         node = startNode();
         try (Admin admin = admin()) {
-            admin.createTopics(List.of(new NewTopic("t", 3, (short) 1))).all().get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("t", 3, (short) 1));
         }
     }
 
@@ -175,10 +177,7 @@ final class DrainIT {
     private long end(int partition) throws Exception {
         TopicPartition asked = new TopicPartition("t", partition);
         try (Admin admin = admin()) {
-            return admin.listOffsets(Map.of(asked, OffsetSpec.latest()))
-                    .partitionResult(asked)
-                    .get(60, TimeUnit.SECONDS)
-                    .offset();
+            return listOffset(admin, asked, OffsetSpec.latest());
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -58,9 +59,7 @@ class LargeRecordsIT {
         try (Admin admin = Admin.create(config);
                 KafkaProducer<byte[], byte[]> producer =
                         new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
-            admin.createTopics(List.of(new NewTopic("beside", 1, (short) 1), new NewTopic("quiet", 1, (short) 1)))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("beside", 1, (short) 1), new NewTopic("quiet", 1, (short) 1));
             for (int i = 0; i < RECORDS; i++) {
                 producer.send(new ProducerRecord<>("quiet", MEGABYTE)).get(60, TimeUnit.SECONDS);
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.node;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -240,15 +241,11 @@ final class ClusterSlipsIT {
     void aNodeDeletesTheLogOfATopicThatWasCreatedAgainWhileItWasDown() throws Exception {
         NodeSetup site = sites.get(2);
         try (Admin admin = cluster.admin(1, 2)) {
-            admin.createTopics(List.of(new NewTopic("again", 1, (short) 3)))
-                    .all()
-                    .get();
+            createTopics(admin, new NewTopic("again", 1, (short) 3));
             cluster.eventually(() -> assertThat(logsOf("again", site)).containsExactly("again-0"));
             stop(3);
             admin.deleteTopics(List.of("again")).all().get();
-            admin.createTopics(List.of(new NewTopic("again", Map.of(0, List.of(1, 2, 3)))))
-                    .all()
-                    .get();
+            createTopics(admin, new NewTopic("again", Map.of(0, List.of(1, 2, 3))));
             start(3);
             awaitInSync();
             cluster.eventually(() -> {

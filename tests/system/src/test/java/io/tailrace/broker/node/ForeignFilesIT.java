@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.node;
 
+import static io.tailrace.broker.StockClients.createTopics;
+import static io.tailrace.broker.StockClients.listOffset;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,7 +13,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -109,7 +110,7 @@ class ForeignFilesIT {
     private static void createAndWrite(BrokerFixture broker, String topic) throws Exception {
         try (Admin admin = broker.admin();
                 KafkaProducer<byte[], byte[]> producer = broker.producer()) {
-            admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
+            createTopics(admin, new NewTopic(topic, 1, (short) 1));
             producer.send(new ProducerRecord<>(topic, "one".getBytes(UTF_8))).get();
         }
     }
@@ -117,10 +118,7 @@ class ForeignFilesIT {
     private static long endOffset(BrokerFixture broker, String topic) throws Exception {
         TopicPartition partition = new TopicPartition(topic, 0);
         try (Admin admin = broker.admin()) {
-            return admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
-                    .partitionResult(partition)
-                    .get()
-                    .offset();
+            return listOffset(admin, partition, OffsetSpec.latest());
         }
     }
 }

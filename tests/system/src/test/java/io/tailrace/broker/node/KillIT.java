@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,16 +122,19 @@ class KillIT {
     }
 
     private static KafkaProducer<byte[], byte[]> producer(int port) {
-        return new KafkaProducer<>(
-                Map.of(
-                        "bootstrap.servers", "127.0.0.1:" + port,
-                        "delivery.timeout.ms", 180_000,
-                        "request.timeout.ms", 10_000,
-                        "max.block.ms", 120_000,
-                        "reconnect.backoff.max.ms", 500,
-                        "batch.size", 2_000,
-                        "buffer.memory", 100_000),
-                new ByteArraySerializer(),
-                new ByteArraySerializer());
+        return StockClients.at("127.0.0.1:" + port)
+                .producer(
+                        "delivery.timeout.ms",
+                        "180000",
+                        "request.timeout.ms",
+                        "10000",
+                        "max.block.ms",
+                        "120000",
+                        "reconnect.backoff.max.ms",
+                        "500",
+                        "batch.size",
+                        "2000",
+                        "buffer.memory",
+                        "100000");
     }
 }

@@ -14,9 +14,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -40,9 +38,7 @@ public final class Ledger extends StockClients {
         this.address = address;
         try (Admin admin = admin()) {
             eventually(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(nodes));
-            admin.createTopics(List.of(new NewTopic(NAME, PARTITIONS.size(), (short) nodes)))
-                    .all()
-                    .get();
+            createTopics(admin, new NewTopic(NAME, PARTITIONS.size(), (short) nodes));
         }
     }
 
@@ -88,12 +84,8 @@ public final class Ledger extends StockClients {
     private void addUserAndOffset() {
         users.add("user-" + users.size());
         offsets.put(PARTITIONS.getFirst(), new OffsetAndMetadata(users.size()));
-        ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
         try (Admin admin = admin()) {
-            eventually(() -> admin.alterUserScramCredentials(
-                            List.of(new UserScramCredentialUpsertion(users.getLast(), scram, "a password")))
-                    .all()
-                    .get());
+            eventually(() -> addUser(admin, users.getLast(), ScramMechanism.SCRAM_SHA_256, "a password"));
             eventually(
                     () -> admin.alterConsumerGroupOffsets(NAME, offsets).all().get());
         }
@@ -104,10 +96,7 @@ public final class Ledger extends StockClients {
             eventually(() -> {
                 assertThat(admin.describeUserScramCredentials().users().get())
                         .containsExactlyInAnyOrderElementsOf(users);
-                assertThat(admin.listConsumerGroupOffsets(NAME)
-                                .partitionsToOffsetAndMetadata()
-                                .get())
-                        .isEqualTo(offsets);
+                assertThat(committed(admin, NAME)).isEqualTo(offsets);
             });
         }
         try (KafkaConsumer<byte[], byte[]> consumer =

@@ -4,6 +4,7 @@ package io.tailrace.broker.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.StockClients;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,8 +22,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,8 +49,7 @@ final class StartIT {
     void servesStockClientsStopsOnSigtermAndKeepsTheRecords() throws Exception {
         Process first = start();
         String address = address(first);
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", address), new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = StockClients.at(address).stringProducer()) {
             producer.send(new ProducerRecord<>("greetings", "hello")).get(30, TimeUnit.SECONDS);
         }
 
@@ -61,8 +58,8 @@ final class StartIT {
         assertThat(first.exitValue()).isEqualTo(128 + 15);
 
         Process second = start();
-        try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", address(second)), new StringDeserializer(), new StringDeserializer())) {
+        try (KafkaConsumer<String, String> consumer =
+                StockClients.at(address(second)).stringConsumer()) {
             TopicPartition partition = new TopicPartition("greetings", 0);
             consumer.assign(List.of(partition));
             consumer.seekToBeginning(List.of(partition));

@@ -225,10 +225,7 @@ final class StoredStateIT extends StockClients {
 
     private void createGroupCoordinator() throws Exception {
         try (Admin admin = admin()) {
-            assertThat(admin.listConsumerGroupOffsets("none")
-                            .partitionsToOffsetAndMetadata()
-                            .get())
-                    .isEmpty();
+            assertThat(committed(admin, "none")).isEmpty();
             assertThat(admin.listGroups().all().get()).isEmpty(); // returns when all coordinators are loaded
         }
     }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,7 +34,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -270,10 +270,7 @@ class CompactionIT {
     }
 
     private static KafkaProducer<byte[], byte[]> producer(String address) {
-        return new KafkaProducer<>(
-                Map.of("bootstrap.servers", address, "linger.ms", 5),
-                new ByteArraySerializer(),
-                new ByteArraySerializer());
+        return StockClients.at(address).producer("linger.ms", "5");
     }
 
     private static KafkaConsumer<byte[], byte[]> consumer(String address) {

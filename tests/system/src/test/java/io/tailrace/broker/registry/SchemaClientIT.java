@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.registry;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.client.RecordFormat.strings;
 import static io.tailrace.schemas.SchemaType.AVRO;
 import static io.tailrace.schemas.SchemaType.PROTOBUF;
@@ -42,9 +43,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -73,10 +72,7 @@ class SchemaClientIT {
     static void start() throws Exception {
         broker = BrokerFixture.start(dir, "http.authentication", "basic");
         try (Admin admin = broker.admin()) {
-            ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("ada", scram, "secret")))
-                    .all()
-                    .get();
+            addUser(admin, "ada", ScramMechanism.SCRAM_SHA_256, "secret");
             admin.createTopics(Stream.of(SchemaType.values())
                             .map(type -> new NewTopic(type.name(), 1, (short) 1))
                             .toList())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.registry;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.broker.registry.AvroOrders.framed;
 import static io.tailrace.broker.registry.AvroOrders.order;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -27,9 +28,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -75,10 +74,7 @@ final class SchemaRecordsIT {
     static void start() throws Exception {
         broker = BrokerFixture.start(dir, "http.authentication", "basic");
         try (Admin admin = broker.admin()) {
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
-                            "shop", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096), "secret")))
-                    .all()
-                    .get();
+            addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
         }
         producer = broker.producer("linger.ms", "0", "compression.type", "lz4");
         orderId = orders("orders");

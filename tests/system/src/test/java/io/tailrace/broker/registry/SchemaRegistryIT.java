@@ -14,16 +14,13 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -215,15 +212,9 @@ class SchemaRegistryIT {
     }
 
     private static List<String> values() {
-        TopicPartition partition = new TopicPartition(TOPIC, 0);
-        List<String> values = new ArrayList<>();
-        try (KafkaConsumer<byte[], byte[]> consumer = broker.consumer(partition)) {
-            long end = consumer.endOffsets(List.of(partition)).get(partition);
-            while (consumer.position(partition) < end) {
-                consumer.poll(Duration.ofMillis(100))
-                        .forEach(it -> values.add(it.value() == null ? "" : new String(it.value(), UTF_8)));
-            }
-        }
+        List<String> values = broker.readAll(TOPIC, 1).stream()
+                .map(it -> it.value() == null ? "" : it.value())
+                .toList();
         assertThat(values).anyMatch(value -> value.contains("Kept"));
         return values;
     }

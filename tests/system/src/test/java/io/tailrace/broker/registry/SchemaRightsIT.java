@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.registry;
 
+import static io.tailrace.broker.StockClients.addUser;
 import static io.tailrace.broker.registry.RegistryHttp.body;
 import static io.tailrace.broker.registry.RegistryHttp.schema;
 import static io.tailrace.support.Eventually.await;
@@ -16,9 +17,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
@@ -67,10 +66,7 @@ class SchemaRightsIT {
     }
 
     private static RegistryHttp user(Admin admin, String name) throws Exception {
-        ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
-        admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(name, scram, "secret")))
-                .all()
-                .get();
+        addUser(admin, name, ScramMechanism.SCRAM_SHA_256, "secret");
         String pair = Base64.getEncoder().encodeToString((name + ":secret").getBytes(UTF_8));
         return new RegistryHttp(broker.httpPort(), "authorization", "Basic " + pair);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.relay;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.support.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -132,15 +133,13 @@ final class SharedAddressIT {
         try (Admin admin = nodes.getFirst().admin()) {
             eventually(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
             Map<Integer, List<Integer>> spread = Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3));
-            admin.createTopics(List.of(
-                            new NewTopic("spread", spread),
-                            new NewTopic("guarded", spread),
-                            new NewTopic("written", spread),
-                            new NewTopic("metered", Map.of(0, List.of(2))),
-                            new NewTopic("large", Map.of(0, List.of(2, 1, 3)))
-                                    .configs(Map.of("min.insync.replicas", "3"))))
-                    .all()
-                    .get();
+            createTopics(
+                    admin,
+                    new NewTopic("spread", spread),
+                    new NewTopic("guarded", spread),
+                    new NewTopic("written", spread),
+                    new NewTopic("metered", Map.of(0, List.of(2))),
+                    new NewTopic("large", Map.of(0, List.of(2, 1, 3))).configs(Map.of("min.insync.replicas", "3")));
             admin.createAcls(List.of(allow("User:CN=alice"), allow("User:ANONYMOUS")))
                     .all()
                     .get();

@@ -70,9 +70,7 @@ final class SharedAddressUpgradeIT extends StockClients {
             try (Admin admin = admin()) {
                 Map<Integer, List<Integer>> replicas =
                         Map.of(0, List.of(1, 2, 3), 1, List.of(2, 3, 1), 2, List.of(3, 1, 2));
-                admin.createTopics(List.of(new NewTopic("orders", replicas)))
-                        .all()
-                        .get();
+                createTopics(admin, new NewTopic("orders", replicas));
             }
             for (int id = 1; id <= 3; id++) {
                 cluster.stop(id);

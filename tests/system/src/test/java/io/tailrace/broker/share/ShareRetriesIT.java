@@ -19,12 +19,10 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
@@ -57,12 +55,7 @@ class ShareRetriesIT {
     }
 
     private static void deadLetterTopic(String name, int partitions) throws Exception {
-        try (Admin admin = node.admin()) {
-            admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1)
-                            .configs(Map.of("errors.deadletterqueue.group.enable", "true"))))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
-        }
+        node.topic(name, partitions, "errors.deadletterqueue.group.enable", "true");
     }
 
     private static List<ConsumerRecord<byte[], byte[]>> letters(String topic, int count) {
@@ -114,17 +107,15 @@ class ShareRetriesIT {
         clients.configure("billing", "errors.deadletterqueue.topic.name", "dlq.bills");
         clients.configure("billing", "errors.deadletterqueue.copy.record.enable", "true");
         clients.configure("billing", "share.delivery.count.limit", "2");
-        try (KafkaProducer<String, String> producer = node.textProducer()) {
-            for (int i = 0; i < 4; i++) {
-                producer.send(new ProducerRecord<>(
+        node.produce(
+                4,
+                i -> new ProducerRecord<>(
                         "bills",
                         0,
                         1_000L + i,
                         "k" + i,
                         "v" + i,
                         new RecordHeaders().add("trace", ("t" + i).getBytes(StandardCharsets.UTF_8))));
-            }
-        }
         try (var consumer = clients.join("billing", "bills", EXPLICIT, "explicit")) {
             int answered = 0;
             while (answered < 5) { // four records, one of them twice
@@ -241,11 +232,7 @@ class ShareRetriesIT {
     void recordsOfAKeyComeOneAfterTheOther() throws Exception {
         node.topic("moves", 1);
         clients.configure("movers", "share.order", "key");
-        try (KafkaProducer<String, String> producer = node.textProducer()) {
-            for (int i = 0; i < 300; i++) {
-                producer.send(new ProducerRecord<>("moves", "k" + i % 7, "v" + i));
-            }
-        }
+        node.produce(300, i -> new ProducerRecord<>("moves", "k" + i % 7, "v" + i));
         String[] some = {"share.acquire.mode", "record_limit", "max.poll.records", "5", EXPLICIT, "explicit"};
         Map<String, Long> newest = new HashMap<>();
         Map<String, Integer> held = new HashMap<>();

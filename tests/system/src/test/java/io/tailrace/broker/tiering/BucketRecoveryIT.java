@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Minio;
 import java.io.IOException;
@@ -114,7 +115,7 @@ final class BucketRecoveryIT {
             for (List<TopicPartition> partitions : List.of(PLAIN, COMPRESSED, PAYMENTS)) {
                 NewTopic topic = new NewTopic(partitions.getFirst().topic(), partitions.size(), (short) 3)
                         .configs(Tiers.map(Tiers.topicSettings()));
-                eventually(() -> admin.createTopics(List.of(topic)).all().get());
+                eventually(() -> StockClients.createTopics(admin, topic));
             }
         }
     }

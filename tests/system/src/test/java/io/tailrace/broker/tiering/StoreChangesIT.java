@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiering;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.broker.tiering.Stores.tiering;
 import static io.tailrace.broker.tiering.Tiers.awaitLocalStart;
 import static io.tailrace.broker.tiering.Tiers.eventually;
@@ -177,7 +178,7 @@ final class StoreChangesIT {
         together(id -> start(id));
         try (Admin admin = nodes[0].admin()) {
             NewTopic topic = new NewTopic("events", 8, (short) 2).configs(Tiers.map(topicSettings()));
-            eventually(() -> admin.createTopics(List.of(topic)).all().get());
+            eventually(() -> createTopics(admin, topic));
             List<TopicPartition> partitions = IntStream.range(0, 8)
                     .mapToObj(it -> new TopicPartition("events", it))
                     .toList();
@@ -257,7 +258,7 @@ final class StoreChangesIT {
     private static void create(Admin admin, List<Integer> replicas) {
         NewTopic topic = new NewTopic("events", Map.of(0, replicas))
                 .configs(Tiers.map(topicSettings("min.insync.replicas", "1")));
-        eventually(() -> admin.createTopics(List.of(topic)).all().get()); // a new controller must hear of all nodes
+        eventually(() -> createTopics(admin, topic)); // a new controller must hear of all nodes
     }
 
     private static void move(Admin admin, Integer... replicas) throws Exception {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiering;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.broker.tiering.Tiers.awaitLocalStart;
 import static io.tailrace.broker.tiering.Tiers.eventually;
 import static io.tailrace.broker.tiering.Tiers.numbers;
@@ -73,7 +74,7 @@ final class TieredClusterIT {
             NewTopic topic = new NewTopic("events", Map.of(0, List.of(1)))
                     .configs(Tiers.map(
                             topicSettings("min.insync.replicas", "1", "unclean.leader.election.enable", "true")));
-            eventually(() -> admin.createTopics(List.of(topic)).all().get()); // a new controller must hear of all nodes
+            eventually(() -> createTopics(admin, topic)); // a new controller must hear of all nodes
             write(nodes[0], EVENTS, 0, 61);
             awaitLocalStart(admin, EVENTS, 60);
 
@@ -111,7 +112,7 @@ final class TieredClusterIT {
             NewTopic topic = new NewTopic("events", Map.of(0, List.of(1)))
                     .configs(Tiers.map(
                             topicSettings("min.insync.replicas", "1", "unclean.leader.election.enable", "true")));
-            eventually(() -> admin.createTopics(List.of(topic)).all().get());
+            eventually(() -> createTopics(admin, topic));
             write(nodes[0], EVENTS, 0, 31);
             awaitLocalStart(admin, EVENTS, 30);
 
@@ -181,7 +182,7 @@ final class TieredClusterIT {
 
     private static void createOnTwoNodes(Admin admin, String... settings) {
         NewTopic topic = new NewTopic("events", Map.of(0, List.of(1, 2))).configs(Tiers.map(topicSettings(settings)));
-        eventually(() -> admin.createTopics(List.of(topic)).all().get());
+        eventually(() -> createTopics(admin, topic));
     }
 
     private static void move(Admin admin, Integer... replicas) throws Exception {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tiering;
 
+import static io.tailrace.broker.StockClients.listOffset;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -134,10 +135,7 @@ final class Tiers {
     }
 
     static long offset(Admin admin, TopicPartition partition, OffsetSpec spec) throws Exception {
-        return admin.listOffsets(Map.of(partition, spec))
-                .partitionResult(partition)
-                .get()
-                .offset();
+        return listOffset(admin, partition, spec);
     }
 
     static void awaitLocalStart(Admin admin, TopicPartition partition, long atLeast) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tools;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
@@ -124,7 +125,7 @@ class GroupErrorsIT {
     private static List<String> play(String address, Map<String, String> expected) throws Exception {
         int port = Integer.parseInt(address.substring(address.indexOf(':') + 1));
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
-            admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("t", 1, (short) 1));
             // Makes the coordinators' topic.
             admin.listConsumerGroupOffsets("first").all().get(60, TimeUnit.SECONDS);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tools;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -210,7 +211,7 @@ class GroupToolsIT {
         try (Admin admin = Admin.create(config);
                 KafkaProducer<byte[], byte[]> producer =
                         new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
-            admin.createTopics(List.of(new NewTopic(TOPIC, 3, (short) 1))).all().get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic(TOPIC, 3, (short) 1));
             for (int number = 0; number < 15; number++) {
                 producer.send(new ProducerRecord<>(TOPIC, number % 3, null, ("v" + number).getBytes(UTF_8)))
                         .get(60, TimeUnit.SECONDS);

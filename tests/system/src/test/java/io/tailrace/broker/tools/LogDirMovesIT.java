@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.broker.StockClients;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Golden;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,6 @@ import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.errors.LogDirNotFoundException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -222,25 +221,22 @@ class LogDirMovesIT {
                 new ByteArrayDeserializer())) {
             consumer.assign(List.of(MOVED));
             consumer.seekToBeginning(List.of(MOVED));
-            long end = consumer.endOffsets(List.of(MOVED)).get(MOVED);
-            List<String> found = new ArrayList<>();
-            while (consumer.position(MOVED) < end) {
-                consumer.poll(Duration.ofSeconds(1))
-                        .forEach(record -> found.add(new String(record.value(), UTF_8).trim()));
-            }
-            return found;
+            return StockClients.readAll(consumer).stream()
+                    .map(record -> new String(record.value(), UTF_8).trim())
+                    .toList();
         }
     }
 
     private static KafkaProducer<byte[], byte[]> producer(int port) {
-        return new KafkaProducer<>(
-                Map.of(
-                        "bootstrap.servers", "127.0.0.1:" + port,
-                        "delivery.timeout.ms", 180_000,
-                        "request.timeout.ms", 10_000,
-                        "max.block.ms", 120_000,
-                        "reconnect.backoff.max.ms", 500),
-                new ByteArraySerializer(),
-                new ByteArraySerializer());
+        return StockClients.at("127.0.0.1:" + port)
+                .producer(
+                        "delivery.timeout.ms",
+                        "180000",
+                        "request.timeout.ms",
+                        "10000",
+                        "max.block.ms",
+                        "120000",
+                        "reconnect.backoff.max.ms",
+                        "500");
     }
 }

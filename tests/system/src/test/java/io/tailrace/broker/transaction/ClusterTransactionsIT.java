@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.transaction;
 
+import static io.tailrace.broker.StockClients.createTopics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,10 +71,7 @@ class ClusterTransactionsIT {
         try (Admin admin = cluster.admin()) {
             cluster.eventually(() -> assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
                     .hasSize(3));
-            admin.createTopics(List.of(
-                            new NewTopic("from", PARTITIONS, (short) 3), new NewTopic("to", PARTITIONS, (short) 3)))
-                    .all()
-                    .get(60, TimeUnit.SECONDS);
+            createTopics(admin, new NewTopic("from", PARTITIONS, (short) 3), new NewTopic("to", PARTITIONS, (short) 3));
         }
     }
 
@@ -131,12 +129,9 @@ class ClusterTransactionsIT {
                 TopicPartition target = new TopicPartition("to", partition);
                 reader.assign(List.of(target));
                 reader.seekToBeginning(List.of(target));
-                long end = reader.endOffsets(List.of(target)).get(target);
-                List<Integer> read = new ArrayList<>();
-                while (reader.position(target) < end) {
-                    reader.poll(Duration.ofSeconds(1))
-                            .forEach(record -> read.add(Integer.parseInt(new String(record.value(), UTF_8))));
-                }
+                List<Integer> read = StockClients.readAll(reader).stream()
+                        .map(record -> Integer.parseInt(new String(record.value(), UTF_8)))
+                        .toList();
                 int first = partition;
                 assertThat(read)
                         .isEqualTo(IntStream.range(0, copied)

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.StockClients;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -198,13 +199,13 @@ class TransactionsIT {
             producer.beginTransaction();
             producer.sendOffsetsToTransaction(Map.of(partition, new OffsetAndMetadata(7)), group);
             producer.abortTransaction();
-            assertThat(offsets(admin, "copiers")).isEmpty();
+            assertThat(StockClients.committed(admin, "copiers")).isEmpty();
 
             producer.beginTransaction();
             producer.send(record(partition, "copy"));
             producer.sendOffsetsToTransaction(Map.of(partition, new OffsetAndMetadata(8)), group);
             producer.commitTransaction();
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(offsets(admin, "copiers"))
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(StockClients.committed(admin, "copiers"))
                     .containsEntry(partition, new OffsetAndMetadata(8)));
         }
     }
@@ -339,12 +340,6 @@ class TransactionsIT {
 
     private static TransactionDescription described(Admin admin, String id) throws Exception {
         return admin.describeTransactions(Set.of(id)).description(id).get(60, TimeUnit.SECONDS);
-    }
-
-    private static Map<TopicPartition, OffsetAndMetadata> offsets(Admin admin, String group) throws Exception {
-        return admin.listConsumerGroupOffsets(group)
-                .partitionsToOffsetAndMetadata()
-                .get(60, TimeUnit.SECONDS);
     }
 
     private static ProducerRecord<byte[], byte[]> record(TopicPartition partition, String value) {
