@@ -30,7 +30,7 @@ public final class FailureLog implements BeforeAllCallback, AfterEachCallback, A
     private final Deque<String> messages = new ArrayDeque<>();
     private final PrintStream console;
 
-    /** Maven replaces {@code System.err}, but shows the process's own stream. */
+    /** Maven redirects the standard streams of Java, but shows the error stream of the process. */
     public FailureLog() {
         this(new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8));
     }
