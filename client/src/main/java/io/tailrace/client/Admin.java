@@ -149,7 +149,14 @@ public final class Admin {
     }
 
     public Uni<Group> group(String name) {
-        return bridge.uni(() -> groups.describe(name));
+        return bridge.uni(() -> groups.describe(name).map(Admin::group));
+    }
+
+    private static Group group(GroupRequests.Group found) {
+        List<Member> members = found.members().stream()
+                .map(it -> new Member(it.id(), it.instanceId(), it.clientId(), it.host(), it.partitions()))
+                .toList();
+        return new Group(found.name(), found.state(), members);
     }
 
     /** Deletes a group and its committed offsets. Fails if the group has members. */

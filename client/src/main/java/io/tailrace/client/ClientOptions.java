@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.KnownNodes;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -279,7 +279,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
             if (bootstrapServers.isEmpty()) {
                 throw new IllegalArgumentException("bootstrapServers names no broker");
             }
-            bootstrapServers.forEach(Brokers::address);
+            bootstrapServers.forEach(KnownNodes::parse);
             if (requestTimeout.toMillis() < 1 || deliveryTimeout.isNegative()) {
                 throw new IllegalArgumentException("a request timeout of %s and a delivery timeout of %s are too short"
                         .formatted(requestTimeout, deliveryTimeout));

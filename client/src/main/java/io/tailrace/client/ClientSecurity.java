@@ -3,6 +3,7 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.net.ConnectionSecurity;
+import io.tailrace.client.internal.net.ConnectionSecurity.Credentials;
 import io.tailrace.client.internal.net.Encryption;
 import io.tailrace.client.internal.net.IssuedTokens;
 import io.tailrace.client.internal.net.Tokens;
@@ -125,7 +126,8 @@ public final class ClientSecurity {
     }
 
     ConnectionSecurity forConnections() {
-        return new ConnectionSecurity(encryption, login, tokens);
+        return new ConnectionSecurity(
+                encryption, login.map(it -> new Credentials(it.mechanism(), it.user(), it.password())), tokens);
     }
 
     @Override

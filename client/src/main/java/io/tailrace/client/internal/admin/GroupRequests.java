@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.admin;
 
-import io.tailrace.client.Admin.Group;
-import io.tailrace.client.Admin.Member;
 import io.tailrace.client.Start;
 import io.tailrace.client.internal.consume.GroupAssignment;
 import io.tailrace.client.internal.consume.GroupCommits;
@@ -33,6 +31,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the admin requests for groups. It runs only on the client's context. */
 public final class GroupRequests {
+
+    /** A group of either protocol, as its coordinator describes it. */
+    public record Group(String name, String state, List<Member> members) {}
+
+    /** A member of a group, with its current assignment. */
+    public record Member(
+            String id, Optional<String> instanceId, String clientId, String host, Set<TopicPartition> partitions) {}
 
     private static final int LIST_VERSION = 5;
     private static final int DESCRIBE_VERSION = 5;

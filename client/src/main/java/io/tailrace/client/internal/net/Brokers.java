@@ -94,25 +94,9 @@ public final class Brokers {
         this.connections = new Connections(vertx, internals, options, security);
         this.attempts = new Retries(vertx);
         this.nodes = new KnownNodes(
-                options.bootstrapServers().stream().map(Brokers::address).toList());
+                options.bootstrapServers().stream().map(KnownNodes::parse).toList());
         this.watch = new NodeWatch(
                 vertx, connections, nodes, polled -> askForNodes(polled).onSuccess(this::takeNodes), this::abandon);
-    }
-
-    /**
-     * Parses {@code host:port}. A prefix such as {@code PLAINTEXT://} is ignored, as in Kafka's clients.
-     *
-     * @throws IllegalArgumentException if the host or the port is missing
-     */
-    public static SocketAddress address(String written) {
-        String hostAndPort = written.replaceFirst("^[\\w.-]+://", "");
-        if (!hostAndPort.matches(".+:\\d{1,5}")) {
-            throw new IllegalArgumentException(
-                    "a broker is host:port, such as localhost:9092, not \"" + written + "\"");
-        }
-        int colon = hostAndPort.lastIndexOf(':');
-        return SocketAddress.inetSocketAddress(
-                Integer.parseInt(hostAndPort.substring(colon + 1)), hostAndPort.substring(0, colon));
     }
 
     // Connections

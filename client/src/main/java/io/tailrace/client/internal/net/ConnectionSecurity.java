@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.net;
 
-import io.tailrace.client.ClientSecurity;
-import io.tailrace.client.ClientSecurity.Login;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -12,12 +10,23 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a {@link ClientSecurity} that connections use.
+ * The parts of a {@code ClientSecurity} that connections use.
  *
  * @param encryption null without TLS
  * @param tokens null unless the mechanism is OAUTHBEARER
  */
-public record ConnectionSecurity(@Nullable Encryption encryption, Optional<Login> login, @Nullable Tokens tokens) {
+public record ConnectionSecurity(
+        @Nullable Encryption encryption, Optional<Credentials> login, @Nullable Tokens tokens) {
+
+    /** The SASL mechanism, and the user and password for it. */
+    public record Credentials(String mechanism, String user, String password) {
+
+        /** Returns the mechanism and the user, but not the password. */
+        @Override
+        public String toString() {
+            return "Credentials[" + mechanism + ", " + user + "]";
+        }
+    }
 
     public static final String OAUTHBEARER = "OAUTHBEARER";
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.net;
 
-import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.internal.runtime.FirstResponse;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.tailrace.protocol.time.SteadyClock;
@@ -120,7 +119,7 @@ public final class Gateway {
     }
 
     private Future<RequestOptions> authorize(RequestOptions request) {
-        ClientSecurity.Login login = security.login().orElse(null);
+        ConnectionSecurity.Credentials login = security.login().orElse(null);
         if (login == null) {
             return Future.succeededFuture(request);
         }

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The addresses of a cluster's nodes, and which of them the newest metadata lists. Pure. */
-final class KnownNodes {
+public final class KnownNodes {
 
     private final List<SocketAddress> bootstrap;
 
@@ -25,6 +25,22 @@ final class KnownNodes {
 
     KnownNodes(List<SocketAddress> bootstrap) {
         this.bootstrap = bootstrap;
+    }
+
+    /**
+     * Parses {@code host:port}. A prefix such as {@code PLAINTEXT://} is ignored, as in Kafka's clients.
+     *
+     * @throws IllegalArgumentException if the host or the port is missing
+     */
+    public static SocketAddress parse(String written) {
+        String hostAndPort = written.replaceFirst("^[\\w.-]+://", "");
+        if (!hostAndPort.matches(".+:\\d{1,5}")) {
+            throw new IllegalArgumentException(
+                    "a broker is host:port, such as localhost:9092, not \"" + written + "\"");
+        }
+        int colon = hostAndPort.lastIndexOf(':');
+        return SocketAddress.inetSocketAddress(
+                Integer.parseInt(hostAndPort.substring(colon + 1)), hostAndPort.substring(0, colon));
     }
 
     /** Takes the nodes of a metadata response, which omits fenced ones. */

@@ -3,7 +3,7 @@ package io.tailrace.client.internal.net;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.client.ClientSecurity.Login;
+import io.tailrace.client.internal.net.ConnectionSecurity.Credentials;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.security.NoSuchAlgorithmException;
@@ -31,14 +31,14 @@ final class SaslLogin {
 
     private final Vertx vertx;
     private final Connection connection;
-    private final Login login;
+    private final Credentials login;
     private final Supplier<Future<String>> token;
 
     /** The session lifetime that the broker has granted, or 0 for no limit. */
     private long lifetimeMs;
 
     /** @param token supplies the token for OAUTHBEARER */
-    SaslLogin(Vertx vertx, Connection connection, Login login, Supplier<Future<String>> token) {
+    SaslLogin(Vertx vertx, Connection connection, Credentials login, Supplier<Future<String>> token) {
         this.vertx = vertx;
         this.token = token;
         this.connection = connection;

@@ -2,7 +2,6 @@
 package io.tailrace.client.internal.transaction;
 
 import io.smallrye.mutiny.Uni;
-import io.tailrace.client.Producer;
 import io.tailrace.client.internal.runtime.Bridge;
 import io.tailrace.client.internal.transaction.Transactor.Transaction;
 import io.vertx.core.Context;
@@ -12,7 +11,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscription to {@link Producer#inTransaction}. It commits when the work completes, and aborts when the work
+ * One subscription to {@code Producer.inTransaction}. It commits when the work completes, and aborts when the work
  * fails, is cancelled or times out. Its state is confined to the client's context.
  */
 public final class TransactedWork {

@@ -199,6 +199,18 @@ final class DependencyRulesTest {
                 .dependOnClassesThat(beyondTools.and(not(resideInAnyPackage("io.tailrace.schemas")))));
     }
 
+    /** The other public classes call the internal ones, so using them would form a cycle. */
+    @Test
+    void internalsOfTheClientUseOnlyItsValueTypes() {
+        check(noClasses()
+                .that()
+                .resideInAPackage("io.tailrace.client.internal..")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(
+                        "io\\.tailrace\\.client\\.(?!ClientOptions|ClientHealth|Start|RecordFailedException)[A-Z].*"));
+    }
+
     @Test
     void springStaysInItsStarter() {
         check(noClasses()
