@@ -150,11 +150,8 @@ public enum Api {
         return (short) (version >= firstFlexible && this != API_VERSIONS ? 1 : 0);
     }
 
-    /**
-     * Encodes a request with its length prefix. The buffers share the request's record batches instead of copying them.
-     */
-    ByteBuffer[] write(ApiMessage request, short version, int number, String clientId) {
-        return KafkaFrames.encode(request, version, requestHeaderVersion(version), number, clientId);
+    RequestFrame frame(ApiMessage request, short version, int correlationId, String clientId) {
+        return new RequestFrame(request, version, requestHeaderVersion(version), correlationId, clientId);
     }
 
     /** Decodes a response without its length prefix. The result may keep a reference to the bytes. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.net;
 
+import io.netty.buffer.ByteBuf;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.tailrace.client.internal.runtime.VertxInternals.Requests;
@@ -8,7 +9,6 @@ import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -69,7 +69,7 @@ public final class Connection {
     private long silentSinceMs;
 
     /** The requests that wait for the end of a throttle time. */
-    private final Deque<Buffer> held = new ArrayDeque<>();
+    private final Deque<ByteBuf> held = new ArrayDeque<>();
 
     /** The number of throttle timers that are running. Requests are held back while it is above 0. */
     private int throttles;
@@ -188,9 +188,9 @@ public final class Connection {
             return Future.failedFuture(disconnected());
         }
         Api api = Api.of(request);
-        Buffer bytes = internals.buffer(api.write(request, version, correlationId++, options.clientId()));
-        Pending pending =
-                new Pending(api, version, timeout, metrics == null ? null : metrics.sent(api.name(), bytes.length()));
+        ByteBuf bytes = encode(api.frame(request, version, correlationId++, options.clientId()));
+        Pending pending = new Pending(
+                api, version, timeout, metrics == null ? null : metrics.sent(api.name(), bytes.readableBytes()));
         inFlight.add(pending);
         if (inFlight.size() == 1) {
             beginWaiting();
@@ -198,10 +198,22 @@ public final class Connection {
         if (throttles > 0) {
             held.add(bytes);
         } else {
-            socket.write(bytes);
+            internals.write(socket, bytes);
             startTimer(pending);
         }
         return pending.response.future().map(it -> (R) it);
+    }
+
+    private ByteBuf encode(RequestFrame frame) {
+        int size = frame.sizeBytes();
+        ByteBuf bytes = internals.allocate(socket, size);
+        try {
+            frame.writeTo(bytes.nioBuffer(0, size));
+            return bytes.writerIndex(size);
+        } catch (RuntimeException failure) {
+            bytes.release();
+            throw failure;
+        }
     }
 
     private void beginWaiting() {
@@ -226,7 +238,7 @@ public final class Connection {
         }
         vertx.setTimer(ms, over -> {
             if (--throttles == 0) {
-                held.forEach(socket::write);
+                held.forEach(bytes -> internals.write(socket, bytes));
                 held.clear();
                 inFlight.forEach(this::startTimer);
                 beginWaiting();
@@ -267,6 +279,7 @@ public final class Connection {
 
     private void onClosed() {
         closed.complete();
+        held.forEach(ByteBuf::release);
         held.clear();
         DisconnectException failure = disconnected();
         if (!hasServed && !inFlight.isEmpty()) {

@@ -13,7 +13,6 @@ import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,11 +42,7 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -85,7 +80,6 @@ public final class Writer implements Lifecycle.Part {
     private final Compression codec;
     private final Lifecycle lifecycle;
     private final IdentitySource identities;
-    private final BufferPool buffers = new BufferPool();
 
     /** The queues of each topic, indexed by partition. An element is null until the partition's first record. */
     private final Map<String, @Nullable PartitionQueue[]> queues = new HashMap<>();
@@ -409,16 +403,14 @@ public final class Writer implements Lifecycle.Part {
     }
 
     private void send(int leader, Map<PartitionQueue, Batch> batches) {
-        List<ByteBuffer> used = new ArrayList<>(batches.size());
         brokers.node(leader, Connections.PRODUCE)
                 .compose(connection -> {
                     batches.keySet().forEach(PartitionQueue::sent);
                     return connection.<ProduceResponseData>ask(
-                            request(batches, used),
+                            request(batches),
                             identities.transactionalId() == null ? PRODUCE_VERSION : TRANSACTIONAL_PRODUCE_VERSION);
                 })
                 .onSuccess(response -> {
-                    used.forEach(buffers::giveBack);
                     if (stopped == null) {
                         take(response, batches.keySet());
                     }
@@ -435,8 +427,7 @@ public final class Writer implements Lifecycle.Part {
                 }));
     }
 
-    /** @param used receives the pooled buffers of the request */
-    private ProduceRequestData request(Map<PartitionQueue, Batch> batches, List<ByteBuffer> used) {
+    private ProduceRequestData request(Map<PartitionQueue, Batch> batches) {
         ProduceRequestData request = new ProduceRequestData()
                 .setTransactionalId(identities.transactionalId())
                 .setAcks(ACKS_ALL)
@@ -454,7 +445,7 @@ public final class Writer implements Lifecycle.Part {
             topic.partitionData()
                     .add(new PartitionProduceData()
                             .setIndex(partition.partition())
-                            .setRecords(encode(batch, used)));
+                            .setRecords(BatchEncoder.encode(batch, codec, identities.transactionalId() != null)));
         });
         return request;
     }
@@ -465,28 +456,6 @@ public final class Writer implements Lifecycle.Part {
             bytes += record.sizeBytes;
         }
         return bytes;
-    }
-
-    private MemoryRecords encode(Batch batch, List<ByteBuffer> used) {
-        ByteBuffer buffer = buffers.take(size(batch));
-        used.add(buffer);
-        try (MemoryRecordsBuilder builder = MemoryRecords.builder(
-                buffer,
-                RecordBatch.CURRENT_MAGIC_VALUE,
-                codec,
-                TimestampType.CREATE_TIME,
-                0L,
-                RecordBatch.NO_TIMESTAMP,
-                batch.identity().producerId(),
-                batch.identity().epoch(),
-                batch.baseSequence(),
-                identities.transactionalId() != null,
-                RecordBatch.NO_PARTITION_LEADER_EPOCH)) {
-            for (Outgoing record : batch.records()) {
-                builder.append(record.timestampMs, record.key, record.value, record.headers);
-            }
-            return builder.build();
-        }
     }
 
     private void take(ProduceResponseData response, Set<PartitionQueue> batches) {

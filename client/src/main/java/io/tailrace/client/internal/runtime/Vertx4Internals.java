@@ -16,7 +16,6 @@ import io.vertx.core.spi.metrics.ClientMetrics;
 import io.vertx.core.spi.metrics.VertxMetrics;
 import io.vertx.core.spi.tracing.VertxTracer;
 import java.lang.reflect.Proxy;
-import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -129,14 +128,13 @@ final class Vertx4Internals implements VertxInternals {
     }
 
     @Override
-    public Buffer buffer(ByteBuffer... pieces) {
-        Buffer all = Buffer.buffer();
-        for (ByteBuffer piece : pieces) {
-            if (piece.hasArray()) {
-                all.appendBytes(piece.array(), piece.arrayOffset() + piece.position(), piece.remaining());
-            }
-        }
-        return all;
+    public ByteBuf allocate(NetSocket socket, int bytes) {
+        return Unpooled.wrappedBuffer(new byte[bytes]).clear();
+    }
+
+    @Override
+    public void write(NetSocket socket, ByteBuf bytes) {
+        socket.write(Buffer.buffer(bytes.array()));
     }
 
     @Override

@@ -7,20 +7,17 @@ import io.netty.util.ReferenceCountUtil;
 import io.vertx.core.Closeable;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.internal.CloseFuture;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
-import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.spi.metrics.ClientMetrics;
 import io.vertx.core.spi.metrics.VertxMetrics;
 import io.vertx.core.spi.tracing.VertxTracer;
-import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -61,8 +58,16 @@ final class Vertx5Internals implements VertxInternals {
     }
 
     @Override
-    public Buffer buffer(ByteBuffer... pieces) {
-        return BufferInternal.buffer(Unpooled.wrappedBuffer(pieces.length, pieces));
+    public ByteBuf allocate(NetSocket socket, int bytes) {
+        return ((NetSocketInternal) socket).channelHandlerContext().alloc().ioBuffer(bytes, bytes);
+    }
+
+    @Override
+    public void write(NetSocket socket, ByteBuf bytes) {
+        // The release is not left to Netty, because a write that Vert.x has queued may never reach it.
+        ((NetSocketInternal) socket)
+                .writeMessage(Unpooled.unreleasableBuffer(bytes))
+                .onComplete(done -> bytes.release());
     }
 
     @Override

@@ -5,13 +5,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.spi.tracing.VertxTracer;
-import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -52,8 +50,11 @@ public interface VertxInternals {
      */
     Runnable beforeClose(Consumer<Runnable> hook);
 
-    /** Wraps the buffers for a write. With Vert.x 5 it does not copy them. */
-    Buffer buffer(ByteBuffer... pieces);
+    /** Returns an empty buffer for {@link #write}. It may be pooled, so write or release it. */
+    ByteBuf allocate(NetSocket socket, int bytes);
+
+    /** Writes a full buffer from {@link #allocate}, and then releases it. With Vert.x 5 it does not copy the bytes. */
+    void write(NetSocket socket, ByteBuf bytes);
 
     /** Passes the socket's input to the handler. Each buffer is valid only until the handler returns. */
     void read(NetSocket socket, Consumer<ByteBuf> handler);
