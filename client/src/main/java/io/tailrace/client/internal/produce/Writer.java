@@ -7,6 +7,7 @@ import io.tailrace.client.internal.net.Brokers.TopicView;
 import io.tailrace.client.internal.net.Connections;
 import io.tailrace.client.internal.net.Lifecycle;
 import io.tailrace.client.internal.produce.PartitionQueue.Batch;
+import io.tailrace.client.internal.produce.PartitionQueue.Failure;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.protocol.ClientRack;
 import io.tailrace.protocol.time.SteadyClock;
@@ -24,8 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.BufferExhaustedException;
@@ -34,7 +35,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RecordTooLargeException;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -67,9 +67,6 @@ public final class Writer implements Lifecycle.Part {
 
     /** The maximum number of batches to compress in one task. Each may block the client's context for milliseconds. */
     private static final int COMPRESSED_PER_TURN = 4;
-
-    /** The shared failure of cancelled records. No sender sees it, because each has cancelled its subscription. */
-    private static final CancellationException CANCELLED = new CancellationException("the send was cancelled");
 
     /** The maximum size of a request with several batches. Some brokers reject requests above one megabyte. */
     private static final int REQUEST_BYTES = 1_000_000;
@@ -250,7 +247,10 @@ public final class Writer implements Lifecycle.Part {
     @Override
     public Future<Void> stop(Throwable cause) {
         stopped = cause;
-        eachQueue(queue -> fail(queue.close(), cause));
+        eachQueue(queue -> {
+            queue.close(cause);
+            reportFailures(queue);
+        });
         return Future.succeededFuture();
     }
 
@@ -276,8 +276,7 @@ public final class Writer implements Lifecycle.Part {
             return;
         }
         PartitionQueue queue = queue(record.topic, partition, partitions);
-        queue.add(record);
-        if (queue.isIdle()) {
+        if (queue.add(record)) {
             send(queue);
         }
     }
@@ -290,7 +289,11 @@ public final class Writer implements Lifecycle.Part {
         }
         PartitionQueue queue = all[partition];
         if (queue == null) {
-            queue = new PartitionQueue(new TopicPartition(topic, partition), options.maxBatchBytes());
+            queue = new PartitionQueue(
+                    new TopicPartition(topic, partition),
+                    options.maxBatchBytes(),
+                    options.deliveryTimeout().toMillis(),
+                    identities::renounce);
             all[partition] = queue;
         }
         return queue;
@@ -321,10 +324,9 @@ public final class Writer implements Lifecycle.Part {
         return chosen;
     }
 
-    /** Schedules a queue for sending, together with the others that become ready in this task. */
+    /** Schedules a queue if it has a batch to send, together with the others that become ready in this task. */
     private void send(PartitionQueue queue) {
-        ready.add(queue);
-        if (!scheduled) {
+        if (queue.isReady() && ready.add(queue) && !scheduled) {
             scheduled = true;
             vertx.runOnContext(go -> sendReady());
         }
@@ -350,34 +352,43 @@ public final class Writer implements Lifecycle.Part {
         Map<Integer, Map<PartitionQueue, Batch>> byLeader = new HashMap<>();
         Map<Integer, Integer> bytes = new HashMap<>();
         for (PartitionQueue queue : mine) {
-            Batch batch =
-                    queue.next(SteadyClock.nowMs() + options.deliveryTimeout().toMillis());
-            fail(queue.takeCancelled(), CANCELLED);
+            Batch batch = next(queue);
             if (batch == null) {
-                if (queue.isIdle()) {
-                    identify(queue);
-                }
                 continue;
             }
-            stickyPartitions.remove(queue.partition().topic(), queue.partition().partition());
             Integer leader = brokers.leader(queue.partition());
-            if (SteadyClock.nowMs() > batch.deadlineMs()) {
-                lose(queue, new TimeoutException("not confirmed in time by the leader of " + queue.partition()));
-            } else if (leader == null) {
-                queue.again();
+            if (leader == null) {
+                queue.again(batch);
                 topic(queue.partition().topic()).onComplete(known -> sendLater(queue));
             } else if (leader < 0) {
-                retry(queue);
+                retry(queue, batch);
             } else {
-                int size = size(batch);
+                int size = BATCH_OVERHEAD_BYTES + batch.sizeBytes();
                 if (bytes.merge(leader, size, Integer::sum) > REQUEST_BYTES && byLeader.containsKey(leader)) {
                     send(leader, byLeader.remove(leader));
                     bytes.put(leader, size);
                 }
                 byLeader.computeIfAbsent(leader, first -> new LinkedHashMap<>()).put(queue, batch);
+                send(queue); // a request has only one batch of a partition
             }
         }
         byLeader.forEach(this::send);
+    }
+
+    /** Returns the queue's next batch. If there is none yet, the queue is scheduled again when there is. */
+    private @Nullable Batch next(PartitionQueue queue) {
+        if (queue.isReady() && !queue.hasIdentity()) {
+            identify(queue);
+            return null;
+        }
+        Batch batch = queue.next(SteadyClock.nowMs());
+        reportFailures(queue);
+        if (batch == null || stopped != null) {
+            send(queue);
+            return null;
+        }
+        stickyPartitions.remove(queue.partition().topic(), queue.partition().partition());
+        return batch;
     }
 
     private void identify(PartitionQueue queue) {
@@ -393,7 +404,8 @@ public final class Writer implements Lifecycle.Part {
                     if (failure instanceof UnknownTopicOrPartitionException) {
                         brokers.forget(queue.partition().topic()); // the topic may have been deleted
                     }
-                    fail(queue.abandon(), failure);
+                    queue.abandon(failure);
+                    reportFailures(queue);
                 });
     }
 
@@ -405,26 +417,29 @@ public final class Writer implements Lifecycle.Part {
     private void send(int leader, Map<PartitionQueue, Batch> batches) {
         brokers.node(leader, Connections.PRODUCE)
                 .compose(connection -> {
-                    batches.keySet().forEach(PartitionQueue::sent);
+                    batches.values().forEach(Batch::sent);
                     return connection.<ProduceResponseData>ask(
                             request(batches),
                             identities.transactionalId() == null ? PRODUCE_VERSION : TRANSACTIONAL_PRODUCE_VERSION);
                 })
-                .onSuccess(response -> {
-                    if (stopped == null) {
-                        take(response, batches.keySet());
-                    }
-                })
-                .onFailure(failure -> batches.keySet().forEach(queue -> {
-                    if (stopped != null) {
-                        return;
-                    }
+                .onSuccess(response -> take(response, batches))
+                .onFailure(failure -> eachWhileRunning(batches, (queue, batch) -> {
                     if (Retries.isRetriable(failure)) {
-                        retry(queue);
+                        retry(queue, batch);
                     } else {
-                        lose(queue, failure);
+                        queue.failed(batch, failure);
+                        sendNext(queue);
                     }
                 }));
+    }
+
+    /** A sender may stop the writer when it gets a result, as a transaction does that aborts. */
+    private void eachWhileRunning(Map<PartitionQueue, Batch> batches, BiConsumer<PartitionQueue, Batch> action) {
+        batches.forEach((queue, batch) -> {
+            if (stopped == null) {
+                action.accept(queue, batch);
+            }
+        });
     }
 
     private ProduceRequestData request(Map<PartitionQueue, Batch> batches) {
@@ -450,71 +465,44 @@ public final class Writer implements Lifecycle.Part {
         return request;
     }
 
-    private static int size(Batch batch) {
-        int bytes = BATCH_OVERHEAD_BYTES;
-        for (Outgoing record : batch.records()) {
-            bytes += record.sizeBytes;
-        }
-        return bytes;
-    }
-
-    private void take(ProduceResponseData response, Set<PartitionQueue> batches) {
+    private void take(ProduceResponseData response, Map<PartitionQueue, Batch> batches) {
         Map<TopicPartition, PartitionProduceResponse> results = new HashMap<>();
         response.responses().forEach(topic -> topic.partitionResponses()
                 .forEach(result -> results.put(new TopicPartition(topic.name(), result.index()), result)));
-        for (PartitionQueue queue : batches) {
+        eachWhileRunning(batches, (queue, batch) -> {
             PartitionProduceResponse result = results.get(queue.partition());
             if (result == null) {
-                retry(queue);
+                retry(queue, batch);
             } else {
-                take(result, queue);
+                take(result, queue, batch);
             }
-        }
+        });
     }
 
-    private void take(PartitionProduceResponse result, PartitionQueue queue) {
+    private void take(PartitionProduceResponse result, PartitionQueue queue, Batch batch) {
         Errors error = Errors.forCode(result.errorCode());
-        switch (error) {
-            case NONE, DUPLICATE_SEQUENCE_NUMBER -> {
-                complete(queue.partition(), result, queue.written());
-                sendNext(queue);
+        if (error == Errors.NONE || error == Errors.DUPLICATE_SEQUENCE_NUMBER) {
+            if (queue.acknowledged(batch)) {
+                complete(queue.partition(), result, batch.records());
             }
-            case MESSAGE_TOO_LARGE -> {
-                if (!queue.split()) {
-                    fail(queue.refused(), error.exception(result.errorMessage()));
-                }
-                sendNext(queue);
-            }
-            case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH ->
-                lose(queue, error.exception(result.errorMessage()));
-            default -> {
-                if (Retries.isRetriable(error.exception())) {
-                    retry(queue);
-                } else {
-                    fail(queue.refused(), error.exception(result.errorMessage()));
-                    sendNext(queue);
-                }
-            }
+            sendNext(queue);
+        } else if (Retries.isRetriable(error.exception())) {
+            retry(queue, batch);
+        } else {
+            queue.rejected(batch, error, result.errorMessage());
+            sendNext(queue);
         }
     }
 
-    /** Fails a batch whose outcome is unknown. Later records are written with a new producer id or epoch. */
-    private void lose(PartitionQueue queue, Throwable cause) {
-        identities.renounce(cause);
-        fail(queue.lost(), cause);
-        sendNext(queue);
-    }
-
-    private void retry(PartitionQueue queue) {
-        queue.again();
+    private void retry(PartitionQueue queue, Batch batch) {
+        queue.again(batch);
         brokers.forget(queue.partition().topic());
         sendLater(queue);
     }
 
     private void sendNext(PartitionQueue queue) {
-        if (queue.isIdle()) {
-            send(queue);
-        }
+        reportFailures(queue);
+        send(queue);
     }
 
     private void complete(TopicPartition partition, PartitionProduceResponse result, List<Outgoing> records) {
@@ -534,10 +522,10 @@ public final class Writer implements Lifecycle.Part {
         }
     }
 
-    private void fail(List<Outgoing> records, Throwable cause) {
-        if (!records.isEmpty()) {
-            Throwable shared = forSender(records.get(0).topic, cause);
-            records.forEach(record -> fail(record, shared));
+    private void reportFailures(PartitionQueue queue) {
+        for (Failure failure = queue.pollFailure(); failure != null; failure = queue.pollFailure()) {
+            Throwable shared = forSender(queue.partition().topic(), failure.cause());
+            failure.records().forEach(record -> fail(record, shared));
         }
     }
 }

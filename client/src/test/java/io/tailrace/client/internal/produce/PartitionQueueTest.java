@@ -5,28 +5,68 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.client.internal.produce.PartitionQueue.Batch;
 import io.tailrace.client.internal.produce.PartitionQueue.Identity;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.OutOfOrderSequenceException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 final class PartitionQueueTest {
 
     private static final Identity SOMEBODY = new Identity(7, (short) 0);
 
-    private final PartitionQueue queue = new PartitionQueue(new TopicPartition("t", 0), 1_000);
+    private static final long DELIVERY_TIMEOUT_MS = 100;
+
+    /** The number of records that fit into a batch. */
+    private static final int FULL = 7;
+
+    private final List<Throwable> renounced = new ArrayList<>();
+    private final PartitionQueue queue =
+            new PartitionQueue(new TopicPartition("t", 0), 1_000, DELIVERY_TIMEOUT_MS, renounced::add);
 
     @Test
-    void oneBatchIsOnItsWayAtATimeAndTheNextCountsOn() {
+    void aSmallBatchWaitsForTheOneInFlightAndContinuesItsSequence() {
         queue.identify(SOMEBODY);
         add(3);
-        assertThat(next().records()).hasSize(3);
+        Batch first = next();
+        assertThat(first.records()).hasSize(3);
         add(2);
         assertThat(queue.next(0)).isNull();
-        queue.written();
+        queue.acknowledged(first);
         Batch second = next();
         assertThat(second.baseSequence()).isEqualTo(3);
         assertThat(second.records()).hasSize(2);
+        add(FULL - 1);
+        assertThat(queue.next(0)).isNull();
+    }
+
+    @Test
+    void fiveFullBatchesAreInFlightOnceTheBrokerKnowsTheProducer() {
+        queue.identify(SOMEBODY);
+        add(10 * FULL);
+        Batch first = next();
+        assertThat(queue.next(0)).isNull();
+        queue.acknowledged(first);
+        assertThat(Stream.generate(this::next).limit(5))
+                .extracting(Batch::baseSequence)
+                .containsExactly(7, 14, 21, 28, 35);
+        assertThat(queue.next(0)).isNull();
+    }
+
+    @Test
+    void anIdleProducerStartsWithOneBatchAgain() {
+        queue.identify(SOMEBODY);
+        add(1);
+        queue.acknowledged(next());
+        add(3 * FULL);
+        next();
+        assertThat(queue.next(0)).isNull();
     }
 
     @Test
@@ -35,27 +75,62 @@ final class PartitionQueueTest {
         add(3);
         Batch first = next();
         add(1);
-        queue.again();
+        queue.again(first);
         assertThat(queue.next(99)).isSameAs(first);
     }
 
     @Test
-    void aRefusedBatchLeavesNoGapInTheNumbers() {
+    void aRejectedBatchLeavesNoGapInTheSequence() {
         queue.identify(SOMEBODY);
         add(3);
-        next();
-        queue.refused();
+        queue.rejected(sent(), Errors.INVALID_RECORD, null);
         add(1);
         assertThat(next().baseSequence()).isZero();
+        assertThat(renounced).isEmpty();
     }
 
     @Test
-    void recordsAfterALostBatchAreWrittenAsANewProducer() {
+    void aRejectedRetryDoesNotPassOnASequenceThatMayBeStored() {
+        queue.identify(SOMEBODY);
+        add(1);
+        queue.again(sent()); // the response is lost
+        queue.rejected(sent(), Errors.TOPIC_AUTHORIZATION_FAILED, null);
+        assertThat(queue.hasIdentity()).isFalse();
+        assertThat(renounced).hasSize(1);
+    }
+
+    @Test
+    void theBatchesBehindARejectedOneTakeItsSequence() {
+        List<Batch> both = twoInFlight();
+        queue.rejected(both.get(0), Errors.INVALID_RECORD, null);
+        queue.rejected(both.get(1), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, null);
+        assertThat(queue.pollFailure()).isNull();
+        queue.rejected(sent(), Errors.INVALID_RECORD, null);
+        assertThat(queue.pollFailure().records()).isEqualTo(both.get(0).records());
+        assertThat(queue.pollFailure()).isNull();
+        Batch moved = next();
+        assertThat(moved.records()).isEqualTo(both.get(1).records());
+        assertThat(moved.baseSequence()).isEqualTo(both.get(0).baseSequence());
+    }
+
+    @Test
+    void aBatchThatMayBeStoredFailsWithAnErrorOfItsOwnBehindARejectedOne() {
+        twoInFlight().forEach(queue::again); // the connection has closed
+        queue.rejected(sent(), Errors.INVALID_RECORD, null);
+        assertThat(queue.pollFailure().cause()).isInstanceOf(InvalidRecordException.class);
+        assertThat(queue.pollFailure().cause()).isInstanceOf(OutOfOrderSequenceException.class);
+        assertThat(renounced).singleElement().isInstanceOf(OutOfOrderSequenceException.class);
+    }
+
+    @Test
+    void recordsAfterAnExpiredBatchAreWrittenAsANewProducer() {
         queue.identify(SOMEBODY);
         add(3);
-        next();
-        queue.lost();
+        queue.again(sent());
         add(1);
+        assertThat(queue.next(DELIVERY_TIMEOUT_MS + 1)).isNull();
+        assertThat(queue.pollFailure().cause()).isInstanceOf(TimeoutException.class);
+        assertThat(renounced).hasSize(1);
         assertThat(queue.next(0)).isNull();
         assertThat(queue.hasIdentity()).isFalse();
         queue.identify(new Identity(8, (short) 0));
@@ -66,8 +141,7 @@ final class PartitionQueueTest {
     void theNextTransactionWaitsForItsIdentityAndCountsOn() {
         queue.identify(SOMEBODY);
         add(3);
-        next();
-        queue.written();
+        queue.acknowledged(next());
         queue.identifyAgain();
         add(1);
         assertThat(queue.next(0)).isNull();
@@ -79,16 +153,18 @@ final class PartitionQueueTest {
     void aBatchThatIsTooLargeIsHalvedInOrder() {
         queue.identify(SOMEBODY);
         add(4);
-        Batch whole = next();
-        assertThat(queue.split()).isTrue();
-        Batch half = next();
-        assertThat(half.records()).isEqualTo(whole.records().subList(0, 2));
-        queue.written();
-        assertThat(next().records()).isEqualTo(whole.records().subList(2, 4));
-        queue.written();
+        Batch whole = sent();
+        queue.rejected(whole, Errors.MESSAGE_TOO_LARGE, null);
+        for (int from : new int[] {0, 2}) {
+            Batch half = next();
+            assertThat(half.records()).isEqualTo(whole.records().subList(from, from + 2));
+            assertThat(half.baseSequence()).isEqualTo(from);
+            queue.acknowledged(half);
+        }
+        assertThat(queue.pollFailure()).isNull();
         add(1);
-        next();
-        assertThat(queue.split()).isFalse();
+        queue.rejected(sent(), Errors.MESSAGE_TOO_LARGE, null);
+        assertThat(queue.pollFailure().records()).hasSize(1);
     }
 
     @Test
@@ -100,20 +176,23 @@ final class PartitionQueueTest {
         Cancelled waiting = new Cancelled();
         queue.add(waiting.record);
         before.isCancelled = true;
-        assertThat(next().records()).hasSize(2).contains(waiting.record);
-        queue.again(); // no connection
+        Batch unsent = next();
+        assertThat(unsent.records()).hasSize(2).contains(waiting.record);
+        queue.again(unsent); // no connection
         waiting.isCancelled = true;
-        assertThat(next().records()).hasSize(1);
-        assertThat(queue.takeCancelled()).containsExactly(before.record, waiting.record);
-        queue.written();
+        Batch rest = next();
+        assertThat(rest.records()).hasSize(1);
+        assertThat(queue.pollFailure().records()).containsExactly(before.record);
+        assertThat(queue.pollFailure().records()).containsExactly(waiting.record);
+        queue.acknowledged(rest);
 
-        Cancelled sent = new Cancelled();
-        queue.add(sent.record);
-        assertThat(next().baseSequence()).isEqualTo(1);
-        queue.sent();
-        queue.again();
-        sent.isCancelled = true;
-        assertThat(next().records()).containsExactly(sent.record);
+        Cancelled late = new Cancelled();
+        queue.add(late.record);
+        Batch sent = sent();
+        assertThat(sent.baseSequence()).isEqualTo(1);
+        queue.again(sent);
+        late.isCancelled = true;
+        assertThat(next().records()).containsExactly(late.record);
     }
 
     private static final class Cancelled implements Outgoing.Receipt {
@@ -135,6 +214,19 @@ final class PartitionQueueTest {
         public boolean isCancelled() {
             return isCancelled;
         }
+    }
+
+    private List<Batch> twoInFlight() {
+        queue.identify(SOMEBODY);
+        add(3 * FULL + 1);
+        queue.acknowledged(sent());
+        return List.of(sent(), sent());
+    }
+
+    private Batch sent() {
+        Batch batch = next();
+        batch.sent();
+        return batch;
     }
 
     private Batch next() {

@@ -214,6 +214,26 @@ class ReactiveClientIT {
     }
 
     @Test
+    void batchesInFlightKeepTheirOrderAroundSplitsAndRejectedRecords() {
+        fixture.broker().topic("pipelined", 1, "max.message.bytes", "2000");
+        TailraceClient client = TailraceClient.create(
+                fixture.vertx(), ClientOptions.of(fixture.broker().address()).withMaxBatchBytes(8_000));
+        Producer<String, String> producer = client.producer(new StringSerializer(), new StringSerializer());
+        producer.send(new ProducerRecord<>("pipelined", "first")).await().atMost(TIMEOUT);
+        List<Uni<Long>> sent = IntStream.rangeClosed(1, 1_000)
+                .mapToObj(i -> producer.send(new ProducerRecord<>("pipelined", "x".repeat(i % 100 == 0 ? 10_000 : 100)))
+                        .map(RecordMetadata::offset)
+                        .onFailure(RecordTooLargeException.class)
+                        .recoverWithItem(-1L))
+                .toList();
+        assertThat(Uni.join().all(sent).andFailFast().await().atMost(TIMEOUT))
+                .isEqualTo(IntStream.rangeClosed(1, 1_000)
+                        .mapToObj(i -> i % 100 == 0 ? -1L : i - i / 100)
+                        .toList());
+        client.close().await().atMost(TIMEOUT);
+    }
+
+    @Test
     void aRecordThatIsTooLargeFailsAloneAndOthersGoOn() {
         fixture.broker().topic("large", 1, "max.message.bytes", "10000");
         Producer<String, String> producer = producer();

@@ -56,7 +56,9 @@ class ReactiveFailoverIT {
                         .all()
                         .get(60, TimeUnit.SECONDS);
             }
-            TailraceClient client = TailraceClient.create(vertx, ClientOptions.of(cluster.bootstrap()));
+            // Small batches fill up, so that several are in flight when a node is killed.
+            TailraceClient client = TailraceClient.create(
+                    vertx, ClientOptions.of(cluster.bootstrap()).withMaxBatchBytes(300));
             Map<Integer, Integer> last = new ConcurrentHashMap<>();
             Map<Integer, String> skipped = new ConcurrentHashMap<>();
             AtomicInteger read = new AtomicInteger();
