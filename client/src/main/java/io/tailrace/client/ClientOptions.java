@@ -4,6 +4,7 @@ package io.tailrace.client;
 import io.tailrace.client.internal.net.KnownNodes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.kafka.common.record.internal.CompressionType;
 
@@ -39,7 +40,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 security,
                 AutoCreate.ALWAYS,
                 "",
-                false));
+                false,
+                Optional.empty()));
     }
 
     /** Returns the default options for these brokers, given as {@code host:port} and separated by commas. */
@@ -56,7 +58,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 ClientSecurity.none(),
                 AutoCreate.ALWAYS,
                 "",
-                false));
+                false,
+                Optional.empty()));
     }
 
     /** Returns the {@code host:port} of the brokers to contact first. The client discovers the others through them. */
@@ -84,6 +87,11 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
     /** Returns the maximum size of a batch for one partition, before compression. */
     public int maxBatchBytes() {
         return values.maxBatchBytes;
+    }
+
+    /** Returns how long a batch waits for more records. The default is empty: the producer decides by itself. */
+    public Optional<Duration> linger() {
+        return values.linger;
     }
 
     /** Returns the maximum size of a producer's unacknowledged records. Above it, {@code send} fails at once. */
@@ -165,6 +173,16 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
         return with(it -> it.maxBatchBytes = bytes);
     }
 
+    /**
+     * Lets every record wait up to this long for others, as Kafka's {@code linger.ms} does. A full batch, a commit, the
+     * end of {@code sendAll} and a graceful close do not wait. With zero, records never linger.
+     *
+     * <p>Without this option, a producer lingers for up to 5 ms, and only while that saves many requests.
+     */
+    public ClientOptions withLinger(Duration linger) {
+        return with(it -> it.linger = Optional.of(linger));
+    }
+
     public ClientOptions withMaxPendingBytes(long bytes) {
         return with(it -> it.maxPendingBytes = bytes);
     }
@@ -220,7 +238,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 copy.security,
                 copy.autoCreateTopics,
                 copy.rack,
-                copy.rackAwarePartitioner));
+                copy.rackAwarePartitioner,
+                copy.linger));
     }
 
     @Override
@@ -258,6 +277,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
         AutoCreate autoCreateTopics = values.autoCreateTopics;
         String rack = values.rack;
         boolean rackAwarePartitioner = values.rackAwarePartitioner;
+        Optional<Duration> linger = values.linger;
     }
 
     private record Values(
@@ -272,7 +292,8 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
             ClientSecurity security,
             AutoCreate autoCreateTopics,
             String rack,
-            boolean rackAwarePartitioner) {
+            boolean rackAwarePartitioner,
+            Optional<Duration> linger) {
 
         private Values {
             bootstrapServers = List.copyOf(bootstrapServers);
@@ -283,6 +304,9 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
             if (requestTimeout.toMillis() < 1 || deliveryTimeout.isNegative()) {
                 throw new IllegalArgumentException("a request timeout of %s and a delivery timeout of %s are too short"
                         .formatted(requestTimeout, deliveryTimeout));
+            }
+            if (linger.filter(Duration::isNegative).isPresent()) {
+                throw new IllegalArgumentException("the linger must not be negative, but is " + linger.get());
             }
         }
     }

@@ -68,6 +68,9 @@ public final class KafkaProperties {
                 .withCompression(read(
                         "compression.type", Compression.NONE, it -> Compression.valueOf(it.toUpperCase(Locale.ROOT))))
                 .withSecurity(ClientSecurity.of(texts()));
+        if (!text("linger.ms", "").isEmpty()) {
+            options = options.withLinger(duration("linger.ms", Duration.ZERO));
+        }
         return options.withRequestTimeout(duration("request.timeout.ms", options.requestTimeout()))
                 .withDeliveryTimeout(duration("delivery.timeout.ms", options.deliveryTimeout()))
                 .withMaxBatchBytes(read("batch.size", options.maxBatchBytes(), Integer::valueOf))

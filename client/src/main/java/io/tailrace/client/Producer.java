@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Writes records. Each record is written once and in the order of its send, even if brokers fail. The producer is
  * idempotent (KIP-98) and uses {@code acks=all}.
  *
- * <p>Records that are sent in one event-loop task, or while the previous batch is in flight, form one batch.
+ * <p>Records that are sent in one event-loop task, or while the previous batch is in flight, form one batch. While sends
+ * are frequent, a batch also waits a few milliseconds for more; see {@link ClientOptions#withLinger}.
  *
  * <p>Thread-safe, if the serializers are. They run on the thread that subscribes.
  */

@@ -35,6 +35,7 @@ final class ConfiguredOptions {
                 .withAutoCreateTopics(given.autoCreateTopics())
                 .withRack(requireNonNullElse(given.rack(), defaults.rack()))
                 .withSecurity(withLogin(encryption(given.ssl(), bundles), given.sasl()));
+        options = given.linger() == null ? options : options.withLinger(given.linger());
         return given.compression() == null ? options : options.withCompression(given.compression());
     }
 

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
@@ -26,6 +27,7 @@ import org.springframework.util.unit.DataSize;
  * @param shutdownTimeout Time that running work gets to finish and commit when the application stops.
  * @param ssl Encryption of the connections.
  * @param sasl Login with a password.
+ * @param linger Time for which every record waits for others. By default, records wait only while sends are frequent.
  */
 @ConfigurationProperties("tailrace")
 public record TailraceProperties(
@@ -42,7 +44,45 @@ public record TailraceProperties(
         @DefaultValue("true") boolean autoStartup,
         @DefaultValue("20s") Duration shutdownTimeout,
         @DefaultValue Ssl ssl,
-        @DefaultValue Sasl sasl) {
+        @DefaultValue Sasl sasl,
+        @Nullable Duration linger) {
+
+    @ConstructorBinding
+    public TailraceProperties {}
+
+    /** Creates properties without a linger. */
+    public TailraceProperties(
+            List<String> bootstrapServers,
+            @Nullable String clientId,
+            @Nullable Duration requestTimeout,
+            @Nullable Duration deliveryTimeout,
+            @Nullable Compression compression,
+            @Nullable DataSize maxBatchSize,
+            @Nullable DataSize maxPendingSize,
+            @Nullable DataSize maxFetchSize,
+            boolean autoCreateTopics,
+            @Nullable String rack,
+            boolean autoStartup,
+            Duration shutdownTimeout,
+            Ssl ssl,
+            Sasl sasl) {
+        this(
+                bootstrapServers,
+                clientId,
+                requestTimeout,
+                deliveryTimeout,
+                compression,
+                maxBatchSize,
+                maxPendingSize,
+                maxFetchSize,
+                autoCreateTopics,
+                rack,
+                autoStartup,
+                shutdownTimeout,
+                ssl,
+                sasl,
+                null);
+    }
 
     /**
      * The properties {@code tailrace.ssl.*}.

@@ -49,6 +49,7 @@ final class TailracePropertiesTest extends StarterFixture {
                         "tailrace.delivery-timeout=1m",
                         "tailrace.compression=zstd",
                         "tailrace.max-batch-size=1KB",
+                        "tailrace.linger=20ms",
                         "tailrace.max-pending-size=3GB",
                         "tailrace.max-fetch-size=1MB",
                         "tailrace.auto-create-topics=false",
@@ -62,6 +63,7 @@ final class TailracePropertiesTest extends StarterFixture {
                         .withDeliveryTimeout(Duration.ofMinutes(1))
                         .withCompression(Compression.ZSTD)
                         .withMaxBatchBytes(1 << 10)
+                        .withLinger(Duration.ofMillis(20))
                         .withMaxPendingBytes(3L << 30)
                         .withMaxFetchBytes(1 << 20)
                         .withAutoCreateTopics(false)

@@ -204,8 +204,10 @@ public final class Lifecycle {
                             vertx,
                             timeout.minus(toLeave),
                             all(streams, Part::finish).eventually(() -> {
+                                // A writer that lingers first takes the records that were sent before the close.
+                                Future<Void> written = all(writers, Part::finish);
                                 recordsRefused = cause;
-                                return all(writers, Part::finish);
+                                return written;
                             }))
                     : Future.succeededFuture();
             closed = finished.transform(late -> {

@@ -114,6 +114,7 @@ public final class PartitionQueue {
     private final Deque<Failure> failures = new ArrayDeque<>(1);
     private int maxBatchBytes;
     private long waitingBytes;
+    private boolean isLingering;
     private @Nullable Identity identity;
     private boolean isIdentified;
     private int nextSequence;
@@ -137,12 +138,23 @@ public final class PartitionQueue {
         return partition;
     }
 
-    /** Queues a record. Returns true if it begins or fills a batch, so that the queue may have become ready. */
-    boolean add(Outgoing record) {
+    /**
+     * Queues a record. Returns true if it begins or fills a batch, so that the queue may have become ready.
+     *
+     * @param lingers true if a batch that the record begins waits until it is full, or until {@link #endLinger}
+     */
+    boolean add(Outgoing record, boolean lingers) {
         boolean wasFull = isFull();
+        if (waiting.isEmpty()) {
+            isLingering = lingers;
+        }
         waiting.add(record);
         waitingBytes += record.sizeBytes;
         return waiting.size() == 1 || (!wasFull && isFull());
+    }
+
+    void endLinger() {
+        isLingering = false;
     }
 
     private boolean isFull() {
@@ -154,8 +166,9 @@ public final class PartitionQueue {
      * the broker has responded.
      */
     boolean isReady() {
-        return inFlight < window
-                && (inFlight < batches.size() || (!waiting.isEmpty() && (isFull() || batches.isEmpty())));
+        boolean hasRetry = inFlight < batches.size();
+        boolean isDue = isFull() || (batches.isEmpty() && !isLingering);
+        return inFlight < window && (hasRetry || (isDue && !waiting.isEmpty()));
     }
 
     boolean hasIdentity() {

@@ -2,7 +2,6 @@
 package io.tailrace.client.internal.produce;
 
 import io.smallrye.mutiny.Uni;
-import io.smallrye.mutiny.helpers.queues.Queues;
 import io.smallrye.mutiny.infrastructure.Infrastructure;
 import io.smallrye.mutiny.operators.AbstractUni;
 import io.smallrye.mutiny.subscription.UniSubscriber;
@@ -11,8 +10,6 @@ import io.tailrace.client.internal.runtime.Bridge;
 import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -27,8 +24,7 @@ public final class SendQueue<K, V> {
     private final Bridge bridge;
     private final Writer writer;
     private final Function<ProducerRecord<K, V>, Outgoing> encoder;
-    private final Queue<Outgoing> arrived = Queues.createMpscQueue();
-    private final AtomicBoolean isTaking = new AtomicBoolean();
+    private final Inbox arrived;
 
     /** The finished sends whose subscribers have not been notified yet. Confined to the client's context. */
     private List<Sent> over = new ArrayList<>();
@@ -38,6 +34,7 @@ public final class SendQueue<K, V> {
         this.bridge = bridge;
         this.writer = writer;
         this.encoder = encoder;
+        this.arrived = writer.newInbox(bridge.own(), this::take);
     }
 
     public Uni<RecordMetadata> send(ProducerRecord<K, V> record) {
@@ -56,15 +53,12 @@ public final class SendQueue<K, V> {
                 }
                 encoded.setReceipt(sent);
                 arrived.add(encoded);
-                if (isTaking.compareAndSet(false, true)) {
-                    bridge.own().runOnContext(go -> take());
-                }
             }
         });
     }
 
     private void take() {
-        isTaking.set(false);
+        arrived.rearm();
         for (Outgoing record = arrived.poll(); record != null; record = arrived.poll()) {
             writer.write(record);
         }

@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.produce;
 
-import io.smallrye.mutiny.helpers.queues.Queues;
 import io.tailrace.client.internal.net.Lifecycle;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Flow;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +24,7 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     private final Writer writer;
     private final Function<T, Outgoing> encoder;
     private final Promise<Long> end = Promise.promise();
-    private final Queue<Outgoing> arrived = Queues.createMpscQueue();
-    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final Inbox arrived;
     private Flow.@Nullable Subscription subscription;
 
     /** The number of records that are requested and not yet passed to the writer. */
@@ -45,6 +41,7 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
         this.source = source;
         this.writer = writer;
         this.encoder = encoder;
+        this.arrived = writer.newInbox(own, this::write);
     }
 
     /**
@@ -83,12 +80,6 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
         }
         encoded.setReceipt(this);
         arrived.add(encoded);
-        if (scheduled.compareAndSet(false, true)) {
-            own.runOnContext(go -> {
-                scheduled.set(false);
-                write();
-            });
-        }
     }
 
     @Override
@@ -105,25 +96,31 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     }
 
     private void write() {
-        if (end.future().isComplete() || subscription == null) {
+        if (end.future().isComplete() || subscription == null || waitsForRoom) {
             return;
         }
-        for (Outgoing next = arrived.peek(); next != null && writer.hasRoomFor(next); next = arrived.peek()) {
-            arrived.remove();
+        arrived.rearm();
+        Outgoing next = arrived.peek();
+        for (; next != null && writer.hasRoomFor(next); next = arrived.peek()) {
+            arrived.poll();
             expected--;
             inFlight++;
             writer.write(next);
         }
-        if (!arrived.isEmpty() && !waitsForRoom) {
+        if (next != null && !waitsForRoom) {
             waitsForRoom = true;
             writer.whenThereIsRoom(() -> {
                 waitsForRoom = false;
                 write();
             });
         }
-        if (isComplete && arrived.isEmpty() && inFlight == 0) {
-            end.complete(written);
-        } else if (!isComplete && arrived.isEmpty() && expected <= PORTION / 2) {
+        if (isComplete && arrived.isEmpty()) {
+            if (inFlight == 0) {
+                end.tryComplete(written);
+            } else {
+                writer.endLinger();
+            }
+        } else if (arrived.isEmpty() && expected <= PORTION / 2) {
             int more = PORTION - expected;
             expected = PORTION;
             Flow.Subscription from = subscription;
@@ -135,7 +132,7 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     public void written(RecordMetadata where) {
         inFlight--;
         written++;
-        if (inFlight == 0 || !arrived.isEmpty()) {
+        if (inFlight == 0) {
             write();
         }
     }

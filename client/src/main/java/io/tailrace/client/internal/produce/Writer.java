@@ -11,6 +11,7 @@ import io.tailrace.client.internal.produce.PartitionQueue.Failure;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.protocol.ClientRack;
 import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -71,17 +72,24 @@ public final class Writer implements Lifecycle.Part {
     /** The maximum size of a request with several batches. Some brokers reject requests above one megabyte. */
     private static final int REQUEST_BYTES = 1_000_000;
 
+    /** The maximum size of the records that an inbox holds back while the writer lingers. */
+    private static final long MAX_QUIET_BYTES = 256 << 10;
+
     private final Vertx vertx;
     private final Brokers brokers;
     private final ClientOptions options;
     private final Compression codec;
     private final Lifecycle lifecycle;
     private final IdentitySource identities;
+    private final Linger linger;
 
     /** The queues of each topic, indexed by partition. An element is null until the partition's first record. */
     private final Map<String, @Nullable PartitionQueue[]> queues = new HashMap<>();
 
     private final Set<PartitionQueue> ready = new LinkedHashSet<>();
+
+    /** The queues with a batch that waits for the end of the linger. */
+    private final Set<PartitionQueue> lingering = new LinkedHashSet<>();
 
     /** The partition of each topic that receives records without a key, until its batch is sent. */
     private final Map<String, Integer> stickyPartitions = new HashMap<>();
@@ -111,6 +119,7 @@ public final class Writer implements Lifecycle.Part {
         this.options = options;
         this.lifecycle = lifecycle;
         this.identities = identities;
+        this.linger = new Linger(vertx, options.linger(), this::sendLingering);
     }
 
     public boolean hasRoomFor(Outgoing record) {
@@ -120,6 +129,16 @@ public final class Writer implements Lifecycle.Part {
     /** Runs the callback once after buffer space is released. Other senders may have used that space by then. */
     public void whenThereIsRoom(Runnable again) {
         waitingForRoom.add(again);
+    }
+
+    /** Returns an inbox for records that other threads send to this writer. Thread-safe. */
+    Inbox newInbox(Context own, Runnable reader) {
+        return new Inbox(own, linger, Math.min(MAX_QUIET_BYTES, 1 + options.maxPendingBytes() / 16), reader);
+    }
+
+    /** Sends the records that linger, because their sender has no more. */
+    void endLinger() {
+        linger.end();
     }
 
     Lifecycle lifecycle() {
@@ -159,12 +178,23 @@ public final class Writer implements Lifecycle.Part {
             lifecycle.isWriting(this);
         }
         pendingBytes += record.sizeBytes;
+        if (mayLinger()) {
+            linger.onRecord(pendingBytes > record.sizeBytes);
+        }
         Future<TopicView> topic = topic(record.topic);
         if (topic.succeeded()) {
             enqueue(record, topic.result(), true);
         } else {
             topic.onSuccess(found -> enqueue(record, found, true)).onFailure(cause -> fail(record, cause));
         }
+        if (!mayLinger()) {
+            linger.end();
+        }
+    }
+
+    /** Returns false while a commit or a close waits, or if a wait could exhaust the buffer. */
+    private boolean mayLinger() {
+        return waitingForAll.isEmpty() && pendingBytes <= options.maxPendingBytes() / 2;
     }
 
     private Future<TopicView> topic(String name) {
@@ -218,11 +248,7 @@ public final class Writer implements Lifecycle.Part {
 
     private void release(int bytes) {
         pendingBytes -= bytes;
-        if (pendingBytes == 0) {
-            lifecycle.isIdle(this);
-            waitingForAll.forEach(Promise::tryComplete);
-            waitingForAll.clear();
-        }
+        checkIdle();
         if (!waitingForRoom.isEmpty() && !isRoomNotificationScheduled) {
             isRoomNotificationScheduled = true;
             vertx.runOnContext(go -> {
@@ -234,19 +260,29 @@ public final class Writer implements Lifecycle.Part {
         }
     }
 
+    /** A writer that lingers is not idle, because its inboxes may hold records. */
+    private void checkIdle() {
+        if (pendingBytes == 0 && !linger.isWaiting()) {
+            lifecycle.isIdle(this);
+            List<Promise<Void>> all = List.copyOf(waitingForAll);
+            waitingForAll.clear();
+            all.forEach(Promise::tryComplete);
+        }
+    }
+
     @Override
     public Future<Void> finish() {
-        if (pendingBytes == 0) {
-            return Future.succeededFuture();
-        }
         Promise<Void> done = Promise.promise();
         waitingForAll.add(done);
+        linger.end();
+        checkIdle();
         return done.future();
     }
 
     @Override
     public Future<Void> stop(Throwable cause) {
         stopped = cause;
+        linger.end();
         eachQueue(queue -> {
             queue.close(cause);
             reportFailures(queue);
@@ -276,7 +312,10 @@ public final class Writer implements Lifecycle.Part {
             return;
         }
         PartitionQueue queue = queue(record.topic, partition, partitions);
-        if (queue.add(record)) {
+        if (queue.add(record, linger.isWaiting())) {
+            if (linger.isWaiting()) {
+                lingering.add(queue);
+            }
             send(queue);
         }
     }
@@ -332,6 +371,15 @@ public final class Writer implements Lifecycle.Part {
         }
     }
 
+    private void sendLingering() {
+        for (PartitionQueue queue : lingering) {
+            queue.endLinger();
+            send(queue);
+        }
+        lingering.clear();
+        checkIdle();
+    }
+
     private void sendLater(PartitionQueue queue) {
         vertx.setTimer(PAUSE_MS, again -> send(queue));
     }
@@ -373,6 +421,9 @@ public final class Writer implements Lifecycle.Part {
             }
         }
         byLeader.forEach(this::send);
+        if (pendingBytes > 0 && stopped == null && mayLinger()) {
+            linger.onRequests();
+        }
     }
 
     /** Returns the queue's next batch. If there is none yet, the queue is scheduled again when there is. */

@@ -199,7 +199,7 @@ final class PartitionQueueFaultsTest {
                     invalid.add(record);
                 }
                 sent.add(record);
-                queue.add(record);
+                queue.add(record, false);
             }
         }
 

@@ -60,6 +60,18 @@ final class PartitionQueueTest {
     }
 
     @Test
+    void aLingeringBatchWaitsUntilItIsFullOrTheLingerEnds() {
+        queue.identify(SOMEBODY);
+        queue.add(new Outgoing("t", null, 0, null, new byte[100], new Header[0]), true);
+        assertThat(queue.next(0)).isNull();
+        add(FULL);
+        queue.acknowledged(next());
+        assertThat(queue.next(0)).isNull();
+        queue.endLinger();
+        assertThat(next().records()).hasSize(1);
+    }
+
+    @Test
     void anIdleProducerStartsWithOneBatchAgain() {
         queue.identify(SOMEBODY);
         add(1);
@@ -172,9 +184,9 @@ final class PartitionQueueTest {
         queue.identify(SOMEBODY);
         Cancelled before = new Cancelled();
         add(1);
-        queue.add(before.record);
+        queue.add(before.record, false);
         Cancelled waiting = new Cancelled();
-        queue.add(waiting.record);
+        queue.add(waiting.record, false);
         before.isCancelled = true;
         Batch unsent = next();
         assertThat(unsent.records()).hasSize(2).contains(waiting.record);
@@ -187,7 +199,7 @@ final class PartitionQueueTest {
         queue.acknowledged(rest);
 
         Cancelled late = new Cancelled();
-        queue.add(late.record);
+        queue.add(late.record, false);
         Batch sent = sent();
         assertThat(sent.baseSequence()).isEqualTo(1);
         queue.again(sent);
@@ -237,7 +249,7 @@ final class PartitionQueueTest {
 
     private void add(int records) {
         for (int i = 0; i < records; i++) {
-            queue.add(new Outgoing("t", null, 0, null, new byte[100], new Header[0]));
+            queue.add(new Outgoing("t", null, 0, null, new byte[100], new Header[0]), false);
         }
     }
 }
