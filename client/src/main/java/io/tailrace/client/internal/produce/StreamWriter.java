@@ -5,6 +5,7 @@ import io.tailrace.client.internal.net.Lifecycle;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
@@ -12,12 +13,16 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a stream of records with back-pressure. It requests more while the writer has room, and buffers at most {@link
- * #PORTION} records itself. Its state is confined to the client's context; the source may signal from any thread.
+ * Writes a stream of records with back-pressure. It requests more while its inbox is small, and empties the inbox while the
+ * writer has room. Its state is confined to the client's context; the source may signal from any thread.
  */
 public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lifecycle.Part {
 
-    private static final int PORTION = 100;
+    /** The number of records in a request. Two requests are open, so that the source need not pause. */
+    private static final int PORTION = 50;
+
+    /** The size of the inbox above which the source must wait. It may still emit the open requests. */
+    private static final long MAX_INBOX_BYTES = 1 << 20;
 
     private final Context own;
     private final Context source;
@@ -25,10 +30,19 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     private final Function<T, Outgoing> encoder;
     private final Promise<Long> end = Promise.promise();
     private final Inbox arrived;
-    private Flow.@Nullable Subscription subscription;
+    private final long maxInboxBytes;
+    private volatile Flow.@Nullable Subscription subscription;
 
-    /** The number of records that are requested and not yet passed to the writer. */
-    private int expected;
+    /** The records that the source has emitted, and their size. Only {@link #onNext} uses these two. */
+    private long emitted;
+
+    private long emittedBytes;
+
+    /** The size of the records that have left the inbox. */
+    private volatile long takenBytes;
+
+    /** The number of records to request when the inbox is empty. */
+    private int deferred = 2 * PORTION;
 
     private long inFlight;
     private long written;
@@ -42,6 +56,7 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
         this.writer = writer;
         this.encoder = encoder;
         this.arrived = writer.newInbox(own, this::write);
+        this.maxInboxBytes = Math.min(MAX_INBOX_BYTES, writer.maxPendingBytes() / 4);
     }
 
     /**
@@ -80,6 +95,23 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
         }
         encoded.setReceipt(this);
         arrived.add(encoded);
+        emittedBytes += encoded.sizeBytes;
+        if (++emitted % PORTION != 0) {
+            return;
+        }
+        if (emittedBytes - takenBytes < maxInboxBytes) {
+            request(PORTION); // without a detour over the client's context, which would wake two threads
+        } else {
+            own.runOnContext(go -> {
+                deferred += PORTION;
+                write();
+            });
+        }
+    }
+
+    private void request(int records) {
+        Flow.Subscription from = Objects.requireNonNull(subscription);
+        source.runOnContext(ask -> from.request(records));
     }
 
     @Override
@@ -95,18 +127,21 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
         });
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only the client's context writes takenBytes
     private void write() {
         if (end.future().isComplete() || subscription == null || waitsForRoom) {
             return;
         }
         arrived.rearm();
+        long bytes = 0;
         Outgoing next = arrived.peek();
         for (; next != null && writer.hasRoomFor(next); next = arrived.peek()) {
             arrived.poll();
-            expected--;
+            bytes += next.sizeBytes;
             inFlight++;
             writer.write(next);
         }
+        takenBytes += bytes;
         if (next != null && !waitsForRoom) {
             waitsForRoom = true;
             writer.whenThereIsRoom(() -> {
@@ -120,11 +155,9 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
             } else {
                 writer.endLinger();
             }
-        } else if (arrived.isEmpty() && expected <= PORTION / 2) {
-            int more = PORTION - expected;
-            expected = PORTION;
-            Flow.Subscription from = subscription;
-            source.runOnContext(ask -> from.request(more));
+        } else if (next == null && deferred > 0) {
+            request(deferred);
+            deferred = 0;
         }
     }
 
@@ -158,8 +191,9 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     }
 
     private void fail(Throwable cause) {
-        if (end.tryFail(cause) && subscription != null) {
-            subscription.cancel();
+        Flow.Subscription from = subscription;
+        if (end.tryFail(cause) && from != null) {
+            from.cancel();
         }
         arrived.clear();
     }

@@ -141,6 +141,10 @@ public final class Writer implements Lifecycle.Part {
         linger.end();
     }
 
+    long maxPendingBytes() {
+        return options.maxPendingBytes();
+    }
+
     Lifecycle lifecycle() {
         return lifecycle;
     }
