@@ -41,7 +41,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Reader");
 
-    /** The number of bytes to decompress at a time. */
+    /** The heap that the records of one portion may take beside the response. Each portion wakes two threads. */
     private static final int PORTION_BYTES = 256 << 10;
 
     /** Ordered for fairness: a partition moves to the end when it returns records. */

@@ -29,6 +29,9 @@ public final class PackedRecords {
     /** The size by which the result list is preallocated if the caller asks for all records. */
     private static final int LIKELY_BYTES = 256 << 10;
 
+    /** The heap that a parsed record takes if its key and value stay in the response. */
+    private static final int RECORD_OBJECT_BYTES = 128;
+
     private final TopicPartition partition;
     private final long endOffset;
     private final Iterator<MutableRecordBatch> batches;
@@ -40,6 +43,7 @@ public final class PackedRecords {
     private final Set<Long> abortedProducers = new HashSet<>();
     private long nextOffset;
     private @Nullable MutableRecordBatch batch;
+    private boolean isCompressed;
     private RawRecords.@Nullable Origin origin;
     private @Nullable CloseableIterator<Record> records;
 
@@ -66,7 +70,8 @@ public final class PackedRecords {
     }
 
     /**
-     * Decompresses records until they have this many bytes, or there are no more.
+     * Unpacks records until they take this many bytes, or there are no more. A record that was not compressed shares
+     * the bytes of the response, and counts only as an object.
      *
      * @return the number of bytes added
      * @throws CorruptRecordException if the next batch is corrupt; {@link #skip} continues after it
@@ -87,7 +92,7 @@ public final class PackedRecords {
                             into.add(last);
                         }
                         last.all().add(record);
-                        added += record.sizeInBytes();
+                        added += cost(record);
                         nextOffset = record.offset() + 1;
                     }
                 } else {
@@ -100,10 +105,14 @@ public final class PackedRecords {
         }
     }
 
+    private int cost(Record record) {
+        return isCompressed ? record.sizeInBytes() : Math.min(record.sizeInBytes(), RECORD_OBJECT_BYTES);
+    }
+
     /** Estimates how many records of this batch fit, from the size of the first one. */
     private int likely(int bytes, Record first) {
         Integer all = batch == null ? null : batch.countOrNull();
-        return Math.min(all == null ? 1 : all, Math.min(bytes, LIKELY_BYTES) / first.sizeInBytes() + 1);
+        return Math.min(all == null ? 1 : all, Math.min(bytes, LIKELY_BYTES) / cost(first) + 1);
     }
 
     /** @throws CorruptRecordException if the remaining bytes are not a batch */
@@ -141,6 +150,7 @@ public final class PackedRecords {
                     partition,
                     next.timestampType(),
                     next.partitionLeaderEpoch() < 0 ? Optional.empty() : Optional.of(next.partitionLeaderEpoch()));
+            isCompressed = next.isCompressed();
             records = next.streamingIterator(BufferSupplier.NO_CACHING);
         }
     }

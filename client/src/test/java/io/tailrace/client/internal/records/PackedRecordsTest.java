@@ -39,6 +39,15 @@ class PackedRecordsTest {
     }
 
     @Test
+    void recordsThatShareTheResponseCountOnlyAsObjects() {
+        SimpleRecord[] large = LongStream.range(0, 100)
+                .mapToObj(i -> new SimpleRecord(new byte[10_000]))
+                .toArray(SimpleRecord[]::new);
+        fetched(MemoryRecords.withRecords(0, Compression.NONE, large), 0, 100).unpack(1_280, read);
+        assertThat(offsets()).hasSize(10);
+    }
+
+    @Test
     void aDamagedBatchIsNamedAfterThoseBeforeItAreReadAndCanBeSkipped() {
         byte[] first = batch(0);
         byte[] second = batch(1);
