@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.bench;
 
+import io.tailrace.bench.Comparison.Ratio;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -97,29 +98,29 @@ public final class BenchPage {
         lines.add(
                 "A ratio is the median of the ratios of each round. Unless a row or side says otherwise, Tailrace syncs a record to disk");
         lines.add("before it acknowledges it, and Apache Kafka does not.");
-        tables(comparison.rows()).forEach((heading, rows) -> {
+        tables(comparison.rows(), comparison.ratios()).forEach((heading, rows) -> {
             lines.addAll(List.of("", "## " + heading, "", "    " + command, ""));
-            lines.addAll(head(names));
+            lines.addAll(head(names, comparison.ratios()));
             lines.addAll(rows);
         });
         return String.join("\n", lines) + "\n";
     }
 
     /** Returns the Markdown rows of each table, keyed by the table's heading. */
-    private static Map<String, List<String>> tables(Map<String, Comparison.Row> rows) {
+    private static Map<String, List<String>> tables(Map<String, Comparison.Row> rows, List<Ratio> ratios) {
         Map<String, List<String>> tables = new LinkedHashMap<>();
         Map<String, Comparison.Row> others = new LinkedHashMap<>(rows);
         for (Workload workload : Suite.of(List.copyOf(Suite.names()), 1)) {
             if (workload.isPaired()) {
                 String prefix = workload.name() + ".";
-                tables.put(workload.name(), titled(PAIRED_TITLES, prefix, rows));
+                tables.put(workload.name(), titled(PAIRED_TITLES, prefix, rows, ratios));
                 others.keySet().removeIf(name -> name.startsWith(prefix));
             }
         }
-        List<String> rest = titled(TITLES, "", others);
+        List<String> rest = titled(TITLES, "", others, ratios);
         others.forEach((name, row) -> {
             if (SUMMARIZED_PREFIXES.stream().noneMatch(name::startsWith)) {
-                rest.add(line("`" + name + "`, " + row.unit(), row));
+                rest.add(line("`" + name + "`, " + row.unit(), row, ratios));
             }
         });
         tables.put("Other measures", rest);
@@ -127,25 +128,29 @@ public final class BenchPage {
         return tables;
     }
 
-    private static List<String> titled(Map<String, String> titles, String prefix, Map<String, Comparison.Row> rows) {
+    private static List<String> titled(
+            Map<String, String> titles, String prefix, Map<String, Comparison.Row> rows, List<Ratio> ratios) {
         List<String> lines = new ArrayList<>();
         titles.forEach((name, title) -> {
             Comparison.Row row = rows.get(prefix + name);
             if (row != null) {
-                lines.add(line(title, row));
+                lines.add(line(title, row, ratios));
             }
         });
         return lines;
     }
 
-    private static List<String> head(List<String> names) {
+    private static List<String> head(List<String> names, List<Ratio> ratios) {
         List<String> cells = new ArrayList<>(names);
-        names.stream().skip(1).forEach(name -> cells.add(names.size() == 2 ? "ratio" : "ratio to " + name));
+        for (Ratio ratio : ratios) {
+            String of = ratio.dividend() == 0 ? "" : " of " + names.get(ratio.dividend());
+            cells.add(names.size() == 2 ? "ratio" : "ratio" + of + " to " + names.get(ratio.divisor()));
+        }
         cells.replaceAll(BenchPage::cell);
         return List.of("| | " + String.join(" | ", cells) + " |", "|---|" + "---|".repeat(cells.size()));
     }
 
-    private static String line(String title, Comparison.Row row) {
+    private static String line(String title, Comparison.Row row, List<Ratio> ratios) {
         List<String> cells = new ArrayList<>(List.of(title));
         int targets = row.samples().size();
         for (int i = 0; i < targets; i++) {
@@ -156,9 +161,7 @@ public final class BenchPage {
                             ? Long.toString(Math.round(value.median()))
                             : Report.number(value.median()) + (value.count() > 1 ? range : ""));
         }
-        for (int i = 1; i < targets; i++) {
-            cells.add(Report.ratio(row.pairedRatio(i)));
-        }
+        ratios.forEach(ratio -> cells.add(Report.ratio(row.pairedRatio(ratio))));
         return "| " + String.join(" | ", cells) + " |";
     }
 

@@ -17,6 +17,9 @@ public final class Comparison {
         this.targets = List.copyOf(targets);
     }
 
+    /** The indexes of two targets to compare. */
+    record Ratio(int dividend, int divisor) {}
+
     /** The samples of one measure: for each target, in the order of the targets, its value in each round. */
     record Row(String unit, List<List<Double>> samples) {
 
@@ -33,7 +36,11 @@ public final class Comparison {
          * same round.
          */
         Estimate pairedRatio(int target) {
-            return Estimate.ofRatios(samples.getFirst(), samples.get(target));
+            return pairedRatio(new Ratio(0, target));
+        }
+
+        Estimate pairedRatio(Ratio of) {
+            return Estimate.ofRatios(samples.get(of.dividend()), samples.get(of.divisor()));
         }
 
         double lowest(int target) {
@@ -52,6 +59,21 @@ public final class Comparison {
 
     List<Target> targets() {
         return targets;
+    }
+
+    /** Returns the ratios of the first target to all others, and then those of an unsynced Tailrace to the peers. */
+    List<Ratio> ratios() {
+        List<Ratio> ratios = new ArrayList<>();
+        for (int dividend = 0; dividend < targets.size(); dividend++) {
+            for (int divisor = 1; divisor < targets.size(); divisor++) {
+                if (dividend == 0
+                        || (targets.get(dividend).isUnsynced()
+                                && !targets.get(divisor).isUnsynced())) {
+                    ratios.add(new Ratio(dividend, divisor));
+                }
+            }
+        }
+        return ratios;
     }
 
     Map<String, Row> rows() {

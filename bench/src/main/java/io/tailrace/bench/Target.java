@@ -17,6 +17,7 @@ import java.util.Optional;
  *     empty storage unless the environment variable {@code KEEP} is 1. Empty if the bench cannot start the broker
  * @param clientSettings settings that every client needs, such as those for TLS
  * @param folders the folders that contain the nodes' data, if they are known
+ * @param isUnsynced true for this build with Kafka's promise, which gets ratios of its own
  */
 public record Target(
         String name,
@@ -24,7 +25,8 @@ public record Target(
         List<Long> pids,
         Optional<String> startCommand,
         Map<String, String> clientSettings,
-        List<Path> folders) {
+        List<Path> folders,
+        boolean isUnsynced) {
 
     public Target {
         pids = List.copyOf(pids);
@@ -33,7 +35,7 @@ public record Target(
     }
 
     public Target(String name, String bootstrap, List<Long> pids, Optional<String> startCommand) {
-        this(name, bootstrap, pids, startCommand, Map.of(), List.of());
+        this(name, bootstrap, pids, startCommand, Map.of(), List.of(), false);
     }
 
     /**

@@ -60,6 +60,22 @@ class BenchPageTest {
     }
 
     @Test
+    void dividesAnUnsyncedTailraceByThePeersToo() {
+        Comparison comparison = new Comparison(Stream.of("Tailrace", "unsynced", "Kafka")
+                .map(name -> new Target(
+                        name, "localhost:1", List.of(), Optional.empty(), Map.of(), List.of(), name.equals("unsynced")))
+                .toList());
+        for (int target = 0; target < 3; target++) {
+            comparison.add(target, List.of(new Measure("quiet.ack.p50", new int[] {6, 2, 4}[target], "ms")));
+        }
+        assertThat(BenchPage.markdown(comparison, "bin/tailrace bench", Map.of())
+                        .lines())
+                .contains(
+                        "| | Tailrace | unsynced | Kafka | ratio to unsynced | ratio to Kafka | ratio of unsynced to Kafka |",
+                        "| acknowledgement: p50, ms | 6.00 | 2.00 | 4.00 | 3.00 | 1.50 | 0.50 |");
+    }
+
+    @Test
     void knowsEveryReleasedWorkloadAndRunsThemOnRunningBrokers() {
         String released = "start killed restart 1k 100b sync stock.1k stock.100b latency unsynced.latency scatter"
                 + " transactions shares partitions groups.classic groups.consumer groups.members groups.many clients"

@@ -58,7 +58,8 @@ public final class BenchCommand {
                         "--peer",
                         "[NAME=]BUILD",
                         "start this build too; may be repeated: 'kafka' (the default), 'kafka-durable[:FOLDER]' (a Kafka that"
-                                + " syncs each append and uses TLS between nodes), a folder with Tailrace or Apache Kafka, a"
+                                + " syncs each append and uses TLS between nodes), 'tailrace-unsynced' (this build doing neither),"
+                                + " a folder with Tailrace or Apache Kafka, a"
                                 + " tailrace.jar with its libraries beside it, a class path, or 'none'"),
                 Option.of("--nodes", "N", "the nodes of each started build: 1 (the default) or 3"),
                 Option.of(

@@ -29,10 +29,13 @@ sealed interface Build permits TailraceNode, KafkaNode {
     /**
      * Finds the broker distribution that the user has named.
      *
-     * @param location {@code kafka}, {@code kafka-durable[:FOLDER]}, a folder with Tailrace or Apache Kafka, a {@code tailrace.jar}, or a class path
+     * @param location {@code kafka}, {@code kafka-durable[:FOLDER]}, {@code tailrace-unsynced}, a folder with Tailrace or Apache Kafka, a {@code tailrace.jar}, or a class path
      * @throws IllegalArgumentException if the location has neither Tailrace nor Apache Kafka
      */
     static Build find(String location, PrintStream err) throws IOException, InterruptedException {
+        if (location.equals(OwnBrokers.UNSYNCED_TAILRACE)) {
+            return TailraceNode.ours().unsynced();
+        }
         boolean isDurable = location.equals(OwnBrokers.DURABLE_KAFKA);
         if (isDurable || location.equals(OwnBrokers.KAFKA)) {
             Path jars = KafkaJars.fetched(TailraceNode.ourHome(), err);

@@ -41,6 +41,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     /** The value of {@code --peer} for a Kafka that syncs each append, and uses TLS between nodes. */
     static final String DURABLE_KAFKA = "kafka-durable";
 
+    /** The value of {@code --peer} for this build with Kafka's promise: no sync, and no TLS between nodes. */
+    static final String UNSYNCED_TAILRACE = "tailrace-unsynced";
+
     static final String RETENTION_INTERVAL = "log.retention.check.interval.ms";
 
     private static final String PASSWORD = "bench-only";
@@ -93,7 +96,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     /** One node of a cluster under test. {@code target} describes this node alone, with its start command. */
     private record Node(Target target, Path folder) {}
 
-    private record Side(String name, Layout layout, List<Node> nodes) {}
+    private record Side(String name, Layout layout, List<Node> nodes, boolean isUnsynced) {}
 
     private final Choice choice;
     private final Path folder;
@@ -225,7 +228,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
             String script = build.prepare(own, layout, id, settings, choice.cores());
             nodes.add(new Node(new Target(name, layout.plainAddress(id), List.of(), Optional.of(script)), own));
         }
-        sides.add(new Side(name, layout, nodes));
+        sides.add(new Side(name, layout, nodes, build instanceof TailraceNode tailrace && tailrace.isUnsynced()));
         return layout;
     }
 
@@ -255,7 +258,8 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
                         ? Optional.empty()
                         : side.nodes().getFirst().target().startCommand(),
                 clientSettings,
-                side.nodes().stream().map(Node::folder).toList());
+                side.nodes().stream().map(Node::folder).toList(),
+                side.isUnsynced());
     }
 
     /** Returns the test conditions for the report, such as the machine and the disk, keyed by their heading. */

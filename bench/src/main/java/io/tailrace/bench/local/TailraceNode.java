@@ -18,8 +18,10 @@ import java.util.stream.Stream;
  *
  * @param program the path of a {@code tailrace.jar} that lies beside its libraries, or a class path
  * @param home the folder that has {@code bin/jvm}
+ * @param isUnsynced true if it promises only what Kafka does by default: it neither syncs appends, nor uses TLS between
+ *     nodes
  */
-record TailraceNode(String program, Path home) implements Build {
+record TailraceNode(String program, Path home, boolean isUnsynced) implements Build {
 
     private static final String MAIN = "io.tailrace.broker.Main";
     private static final int AOT_CACHE = 25;
@@ -30,7 +32,11 @@ record TailraceNode(String program, Path home) implements Build {
 
     /** Returns the Tailrace build that this process runs from. */
     static TailraceNode ours() {
-        return new TailraceNode(System.getProperty("java.class.path"), ourHome());
+        return new TailraceNode(System.getProperty("java.class.path"), ourHome(), false);
+    }
+
+    TailraceNode unsynced() {
+        return new TailraceNode(program, home, true);
     }
 
     /**
@@ -39,7 +45,7 @@ record TailraceNode(String program, Path home) implements Build {
      */
     static TailraceNode of(String program) {
         if (program.contains(File.pathSeparator)) {
-            return new TailraceNode(program, ourHome());
+            return new TailraceNode(program, ourHome(), false);
         }
         Path real = Path.of(program).toAbsolutePath().normalize();
         if (!Files.isRegularFile(real)) {
@@ -50,7 +56,7 @@ record TailraceNode(String program, Path home) implements Build {
                 .filter(TailraceNode::hasFlags)
                 .findFirst()
                 .orElseGet(TailraceNode::ourHome);
-        return new TailraceNode(real.toString(), home);
+        return new TailraceNode(real.toString(), home, false);
     }
 
     static Path ourHome() {
@@ -65,7 +71,7 @@ record TailraceNode(String program, Path home) implements Build {
 
     @Override
     public String defaultName() {
-        return "peer";
+        return isUnsynced ? "unsynced Tailrace" : "peer";
     }
 
     @Override
@@ -73,7 +79,8 @@ record TailraceNode(String program, Path home) implements Build {
         boolean isInHome = !program.contains(File.pathSeparator)
                 && Path.of(program).toAbsolutePath().startsWith(home);
         boolean isCheckout = isInHome && Files.exists(home.resolve(".git"));
-        return isCheckout || equals(ours()) ? MachineFacts.commit(home) : program;
+        String build = isCheckout || program.equals(ours().program) ? MachineFacts.commit(home) : program;
+        return build + (isUnsynced ? ", but it does not sync appends or use TLS between nodes" : "");
     }
 
     @Override
@@ -93,6 +100,10 @@ record TailraceNode(String program, Path home) implements Build {
                     layout.join(peer -> layout.peerHost() + ":" + layout.peerPort(peer)));
         }
         all.putAll(settings);
+        if (isUnsynced) {
+            all.put("log.flush.interval.messages", Long.toString(Long.MAX_VALUE));
+            all.put("cluster.tls", "off");
+        }
         List<String> command = new ArrayList<>(cores.prefix());
         command.addAll(launcher());
         command.add("start");
