@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /**
- * Compares the reactive client with kafka-clients: CPU and allocation per record, acknowledgement latency, and the cost
+ * Compares the reactive client with a tuned kafka-clients: rate, CPU and allocation per record, acknowledgement latency, and the cost
  * of idle group members. Both run in this process, in alternating order. CPU time includes garbage collection but not
  * JIT compilation.
  */
@@ -19,7 +20,8 @@ final class ClientsWorkload implements Workload.OneShot {
 
     private static final int PARTITIONS = 3;
     private static final int RECORD_BYTES = 100;
-    private static final int BATCH_BYTES = 512 << 10;
+    private static final int LARGE_RECORD_BYTES = 1_000;
+    private static final int PACED_PER_MS = 20;
     private static final int MEMBERS = 100;
     private static final int PAUSE_MS = 3;
     private static final int SETTLE_MS = 5_000;
@@ -31,9 +33,7 @@ final class ClientsWorkload implements Workload.OneShot {
         KAFKA;
 
         RecordClient start(Target target) {
-            return this == TAILRACE
-                    ? new ReactiveRecordClient(target, BATCH_BYTES)
-                    : new KafkaRecordClient(target, BATCH_BYTES);
+            return this == TAILRACE ? new ReactiveRecordClient(target) : new KafkaRecordClient(target);
         }
     }
 
@@ -73,13 +73,14 @@ final class ClientsWorkload implements Workload.OneShot {
             }
         }
         List<Measure> found = new ArrayList<>();
+        int steps = 0;
         for (Contestant contestant : turns) {
             found.addAll(records(contestant, target));
-            progress.at(found.size() / 22.0);
+            progress.at(++steps / 4.0);
         }
         for (Contestant contestant : turns) {
             found.addAll(members(contestant, target));
-            progress.at(found.size() / 22.0);
+            progress.at(++steps / 4.0);
         }
         found.sort((one, other) -> one.name().compareTo(other.name()));
         return found;
@@ -88,11 +89,22 @@ final class ClientsWorkload implements Workload.OneShot {
     private List<Measure> records(Contestant contestant, Target target) throws Exception {
         List<Measure> found = new ArrayList<>();
         String topic = Clients.createTopic(target, PARTITIONS, Map.of());
+        String largeTopic = Clients.createTopic(target, PARTITIONS, Map.of());
         byte[] value = new byte[RECORD_BYTES];
+        int large = Math.max(1, records / 4);
+        int paced = Math.max(1, records / 20);
         try (RecordClient client = contestant.start(target)) {
-            cost(found, "write", contestant, () -> client.write(topic, records, value));
-            cost(found, "read", contestant, () -> client.read(topic, records));
-            cost(found, "join", contestant, () -> client.readAsMember(topic, records));
+            cost(found, "write", contestant, records, () -> write(client, topic, records, value));
+            cost(found, "read", contestant, records, () -> client.read(topic, records));
+            cost(found, "join", contestant, records, () -> client.readAsMember(topic, records));
+            cost(
+                    found,
+                    "write_1k",
+                    contestant,
+                    large,
+                    () -> write(client, largeTopic, large, new byte[LARGE_RECORD_BYTES]));
+            cost(found, "read_1k", contestant, large, () -> client.read(largeTopic, large));
+            cost(found, "paced", contestant, paced, () -> writePaced(client, topic, paced, value));
             Histogram confirmed = new Histogram(MAX_LATENCY_NS, 3);
             for (int i = 0; i < records / 1_000; i++) {
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
@@ -103,15 +115,37 @@ final class ClientsWorkload implements Workload.OneShot {
             found.add(measure("confirmed.p50", contestant, confirmed.getValueAtPercentile(50) / 1e6, "ms"));
             found.add(measure("confirmed.p99", contestant, confirmed.getValueAtPercentile(99) / 1e6, "ms"));
         } finally {
+            Clients.deleteTopic(target, largeTopic);
             Clients.deleteTopic(target, topic);
         }
         return found;
     }
 
-    private void cost(List<Measure> found, String what, Contestant contestant, Work work) throws Exception {
+    private static void write(RecordClient client, String topic, int records, byte[] value) throws Exception {
+        for (int i = 0; i < records; i++) {
+            client.send(topic, value);
+        }
+        client.flush();
+    }
+
+    private static void writePaced(RecordClient client, String topic, int records, byte[] value) throws Exception {
+        long beginNs = System.nanoTime();
+        for (int i = 0; i < records; i++) {
+            if (i % PACED_PER_MS == 0) {
+                LockSupport.parkNanos(beginNs + TimeUnit.MILLISECONDS.toNanos(i / PACED_PER_MS) - System.nanoTime());
+            }
+            client.send(topic, value);
+        }
+        client.flush();
+    }
+
+    private static void cost(List<Measure> found, String what, Contestant contestant, int records, Work work)
+            throws Exception {
         double cpuS = own().busyS();
         long bytes = THREADS.getTotalThreadAllocatedBytes();
+        long beginNs = System.nanoTime();
         work.run();
+        found.add(measure(what + ".rate", contestant, records * 1e9 / (System.nanoTime() - beginNs), "rec/s"));
         found.add(measure(what + ".cpu", contestant, (own().busyS() - cpuS) * 1e6 / records, "us/record"));
         found.add(measure(
                 what + ".allocated",

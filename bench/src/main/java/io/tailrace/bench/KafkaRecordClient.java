@@ -15,37 +15,54 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** The {@link RecordClient} that uses Apache Kafka's Java clients. Each group member needs its own thread. */
+/**
+ * The {@link RecordClient} that uses Apache Kafka's Java clients, tuned to the default sizes of the reactive client. Each
+ * group member needs its own thread.
+ */
 final class KafkaRecordClient implements RecordClient {
 
     private static final Duration POLL = Duration.ofSeconds(1);
+
+    private static final Map<String, Object> TUNED_PRODUCER = Map.of(
+            "batch.size", 512 << 10, "max.request.size", 4 << 20, "buffer.memory", 32L << 20, "send.buffer.bytes", -1);
+
+    private static final Map<String, Object> TUNED_CONSUMER = Map.of(
+            "max.poll.records",
+            5_000,
+            "fetch.max.bytes",
+            8 << 20,
+            "receive.buffer.bytes",
+            -1,
+            "isolation.level",
+            "read_committed");
 
     /** An idle group member and its polling thread. */
     private record Member(KafkaConsumer<byte[], byte[]> consumer, Thread thread) {}
 
     private final Target target;
-    private final int batchBytes;
+    private final KafkaProducer<byte[], byte[]> producer;
     private final KafkaProducer<byte[], byte[]> unbatchedProducer;
+    private final AtomicReference<Exception> refusal = new AtomicReference<>();
     private final List<Member> members = new ArrayList<>();
 
-    KafkaRecordClient(Target target, int batchBytes) {
+    KafkaRecordClient(Target target) {
         this.target = target;
-        this.batchBytes = batchBytes;
+        this.producer = Clients.producer(target, TUNED_PRODUCER);
         this.unbatchedProducer = Clients.producer(target, Map.of("linger.ms", 0));
     }
 
     @Override
-    public void write(String topic, int records, byte[] value) {
-        AtomicReference<Exception> refusal = new AtomicReference<>();
-        try (KafkaProducer<byte[], byte[]> producer = Clients.producer(target, Map.of("batch.size", batchBytes))) {
-            for (int i = 0; i < records; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, value), (written, failure) -> {
-                    if (failure != null) {
-                        refusal.set(failure);
-                    }
-                });
+    public void send(String topic, byte[] value) {
+        var unused = producer.send(new ProducerRecord<>(topic, value), (written, failure) -> {
+            if (failure != null) {
+                refusal.set(failure);
             }
-        }
+        });
+    }
+
+    @Override
+    public void flush() {
+        producer.flush();
         if (refusal.get() != null) {
             throw new IllegalStateException("a record was not written", refusal.get());
         }
@@ -93,6 +110,7 @@ final class KafkaRecordClient implements RecordClient {
                 "earliest",
                 "enable.auto.commit",
                 !group.isEmpty()));
+        settings.putAll(TUNED_CONSUMER);
         if (!group.isEmpty()) {
             settings.putAll(Map.of("group.id", group, "group.protocol", "consumer"));
         }
@@ -117,6 +135,7 @@ final class KafkaRecordClient implements RecordClient {
 
     @Override
     public void close() {
+        producer.close();
         unbatchedProducer.close();
         members.forEach(member -> member.consumer().wakeup());
         for (Member member : members) {

@@ -20,11 +20,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** The {@link RecordClient} that uses Tailrace's reactive client. */
+/** The {@link RecordClient} that uses Tailrace's reactive client, with its default options. */
 final class ReactiveRecordClient implements RecordClient {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
-    private static final int MAX_IN_FLIGHT = 100_000;
+    private static final int MAX_PENDING_BYTES = 32 << 20;
+    private static final int RECORD_OVERHEAD_BYTES = 64;
 
     private final Vertx vertx = Vertx.vertx();
     private final TailraceClient client;
@@ -32,27 +33,31 @@ final class ReactiveRecordClient implements RecordClient {
     private final Consumer<byte[], byte[]> consumer;
     private final List<Cancellable> members = new ArrayList<>();
 
-    ReactiveRecordClient(Target target, int batchBytes) {
-        client = TailraceClient.create(
-                vertx, ClientOptions.of(target.bootstrap()).withMaxBatchBytes(batchBytes));
+    /** The free part of the producer's buffer. Unlike Kafka's producer, this one fails a send instead of blocking. */
+    private final Semaphore room = new Semaphore(MAX_PENDING_BYTES);
+
+    private final AtomicReference<Throwable> refusal = new AtomicReference<>();
+
+    ReactiveRecordClient(Target target) {
+        client = TailraceClient.create(vertx, ClientOptions.of(target.bootstrap()));
         producer = client.producer(new ByteArraySerializer(), new ByteArraySerializer());
         consumer = client.consumer(new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }
 
     @Override
-    public void write(String topic, int records, byte[] value) throws InterruptedException {
-        Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
-        AtomicReference<Throwable> refusal = new AtomicReference<>();
-        for (int i = 0; i < records; i++) {
-            permits.acquire();
-            producer.send(new ProducerRecord<>(topic, value))
-                    .subscribe()
-                    .with(written -> permits.release(), failure -> {
-                        refusal.set(failure);
-                        permits.release();
-                    });
-        }
-        permits.acquire(MAX_IN_FLIGHT);
+    public void send(String topic, byte[] value) throws InterruptedException {
+        int bytes = value.length + RECORD_OVERHEAD_BYTES;
+        room.acquire(bytes);
+        producer.send(new ProducerRecord<>(topic, value)).subscribe().with(written -> room.release(bytes), failure -> {
+            refusal.set(failure);
+            room.release(bytes);
+        });
+    }
+
+    @Override
+    public void flush() throws InterruptedException {
+        room.acquire(MAX_PENDING_BYTES);
+        room.release(MAX_PENDING_BYTES);
         if (refusal.get() != null) {
             throw new IllegalStateException("a record was not written", refusal.get());
         }

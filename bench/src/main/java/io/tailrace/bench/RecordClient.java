@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.bench;
 
-/** A client library under test. Each method blocks until its work is complete. */
+/** A client library under test. Each method except {@link #send} blocks until its work is complete. */
 interface RecordClient extends AutoCloseable {
 
-    /** Writes the records, with as many in flight as the client allows. */
-    void write(String topic, int records, byte[] value) throws Exception;
+    /** Sends a record. It blocks only while the client's buffer is full. */
+    void send(String topic, byte[] value) throws Exception;
+
+    /** Waits for the results of all sends, and throws if one has failed. */
+    void flush() throws Exception;
 
     /** Writes one record without waiting for a batch to fill, and blocks until it is acknowledged. */
     void writeOne(String topic, byte[] value) throws Exception;
