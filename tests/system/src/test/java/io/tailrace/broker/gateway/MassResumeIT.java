@@ -96,7 +96,6 @@ final class MassResumeIT {
             awaitAll(startAll(published));
             assertThat(clients).allMatch(client -> client.received == MISSED + 3);
             assertThat(node.output()).doesNotContain("OutOfMemoryError", "a read failed");
-            System.out.printf("%,d clients: the node has %,d MiB%n", CLIENTS, node.residentBytes() >> 20);
         }
     }
 
