@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
+import java.util.Comparator;
 import io.tailrace.protocol.text.EditDistance;
 import java.util.Collection;
 import java.util.Optional;
@@ -18,6 +19,6 @@ final class Misspelling {
                 .sorted()
                 .filter(it -> Math.abs(it.length() - name.length()) <= it.length() / LETTERS_PER_MISTAKE)
                 .filter(it -> EditDistance.between(name, it) <= it.length() / LETTERS_PER_MISTAKE)
-                .findFirst();
+                .min(Comparator.comparingInt(it -> EditDistance.between(name, it)));
     }
 }
