@@ -103,6 +103,8 @@ final class ExactJson {
             return value;
         } catch (IOException notJson) {
             throw new BadFrameException("not JSON");
+        } catch (NumberFormatException overflow) {
+            throw new BadFrameException("the exponent of a number is too large");
         }
     }
 

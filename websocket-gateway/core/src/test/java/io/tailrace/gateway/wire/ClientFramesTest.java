@@ -2,6 +2,7 @@
 package io.tailrace.gateway.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.tailrace.gateway.session.ClientFrame;
@@ -57,6 +58,13 @@ final class ClientFramesTest {
                         Format.RECORDS,
                         0,
                         0));
+    }
+
+    @Test
+    void aNumberWithAnOverflowingExponentIsABadFrame() {
+        assertThatThrownBy(() -> ClientFrames.records("{\"value\":1e9925600000}"))
+                .isInstanceOfSatisfying(
+                        BadFrameException.class, bad -> assertThat(bad.text()).contains("exponent"));
     }
 
     @Test

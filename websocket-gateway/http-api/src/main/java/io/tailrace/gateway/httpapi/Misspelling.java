@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
-import java.util.Comparator;
 import io.tailrace.protocol.text.EditDistance;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Optional;
 
 /** Finds the known name that is most likely meant by a misspelled one, for "did you mean" messages. */
