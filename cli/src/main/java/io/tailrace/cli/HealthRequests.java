@@ -8,6 +8,7 @@ import io.tailrace.cli.wire.CommandException;
 import io.tailrace.protocol.health.HealthProtocol;
 import io.tailrace.protocol.health.HealthProtocol.Query;
 import io.tailrace.protocol.health.HealthProtocol.Subject;
+import java.net.ConnectException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,9 +46,18 @@ final class HealthRequests {
 
     /** Like {@link #ask}, but throws if the user may not describe the cluster. */
     static DescribeConfigsResult askWithRight(Cluster cluster, Query query) {
-        DescribeConfigsResult result = ask(cluster, query);
-        CommandException.check("the cluster", result.errorCode(), result.errorMessage());
-        return result;
+        try {
+            DescribeConfigsResult result = ask(cluster, query);
+            CommandException.check("the cluster", result.errorCode(), result.errorMessage());
+            return result;
+        } catch (CommandException failure) {
+            if (failure.getCause() instanceof ConnectException refused) {
+                // The usual advice is to start a broker, but here the node is more likely part of the incident.
+                String advice = "; that node may be down, so ask another one with --server HOST:PORT";
+                throw new CommandException(failure.getMessage().replaceFirst(";.*", advice), refused);
+            }
+            throw failure;
+        }
     }
 
     /**

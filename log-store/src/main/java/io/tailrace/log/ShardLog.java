@@ -567,11 +567,15 @@ public final class ShardLog implements AutoCloseable {
         }
     }
 
-    /** Returns the directories that are offline for this shard. */
-    public List<Path> offlineDirectories() {
-        return logDirs.stream()
-                .filter(it -> it.fault() != null)
-                .map(LogDirectory::path)
-                .toList();
+    /** Returns the offline directories and their failures. */
+    public Map<Path, StorageException> directoryFailures() {
+        Map<Path, StorageException> failures = new LinkedHashMap<>();
+        for (LogDirectory directory : logDirs) {
+            StorageException fault = directory.fault();
+            if (fault != null) {
+                failures.put(directory.path(), fault);
+            }
+        }
+        return failures;
     }
 }

@@ -47,15 +47,19 @@ import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.transaction.TransactionSettings;
 import io.tailrace.log.LogDirectories;
+import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.health.ProblemCode;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -361,12 +365,17 @@ public final class NodeCore {
     }
 
     private List<String> failedDirectories() {
-        return Stream.concat(
-                        directories.failures().keySet().stream(),
-                        logs.stream().flatMap(shard -> shard.offlineDirectories().stream()))
-                .distinct()
-                .map(directory -> "the directory " + directory + " has failed, and is offline")
+        Map<Path, StorageException> failures = new TreeMap<>(directories.failures());
+        logs.forEach(shard -> shard.offlineDirectories().forEach(failures::putIfAbsent));
+        return failures.entrySet().stream()
+                .map(it -> "the directory " + it.getKey() + " has failed, and is offline: " + describe(it.getValue()))
                 .toList();
+    }
+
+    private static String describe(StorageException failure) {
+        String message = String.valueOf(failure.getMessage());
+        String cause = failure.getCause() == null ? null : failure.getCause().getMessage();
+        return cause == null || message.contains(cause) ? message : message + ": " + cause;
     }
 
     private List<String> mirrorProblems() {

@@ -58,13 +58,13 @@ final class ChangeSummary {
 
     private static final class Sum {
 
-        final long timeMs;
         final long firstVersion;
         final NameSample names = new NameSample();
 
         /** The number of partitions by their new leader. */
         final SortedMap<Integer, Long> leaders = new TreeMap<>();
 
+        long timeMs;
         long lastVersion;
         long count;
         String reason = "";
@@ -103,8 +103,17 @@ final class ChangeSummary {
         addAccess("credentials", before.access().credentials(), now.access().credentials());
         addAccess("quotas", before.access().quotas(), now.access().quotas());
         // The record that explains a change may follow it.
-        sums.forEach((key, sum) -> sum.reason = sum.reason.isEmpty() ? reason(key.node, now) : sum.reason);
+        sums.forEach((key, sum) -> explain(key, sum, now));
         return changes > changesBefore;
+    }
+
+    private void explain(Key key, Sum sum, ClusterImage image) {
+        if (sum.reason.isEmpty() && (key.kind == Kind.LEADERS_MOVED || key.kind == Kind.ISR_LEFT)) {
+            sum.reason = reason(key.node, image);
+            if (!sum.reason.isEmpty()) {
+                sum.timeMs = timeMs; // so that the event does not precede its cause
+            }
+        }
     }
 
     private static String reason(int node, ClusterImage image) {

@@ -7,16 +7,22 @@ import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
 import io.tailrace.protocol.health.Severity;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Remembers since when each problem has lasted, and creates an event when one begins or ends. */
 public final class ProblemTracker {
 
+    /** A start or an election may leave a node without a controller for this long, which makes no event. */
+    private static final long ELECTION_MS = 3_000;
+
     private final int nodeId;
     private final Consumer<ClusterEvent> events;
+    private final Set<String> announced = new HashSet<>();
     private Map<String, Problem> open = Map.of();
 
     /** Starts at 0, because a problem that the first update finds may have begun at any version, and others may have seen that. */
@@ -36,25 +42,29 @@ public final class ProblemTracker {
             now.merge(problem.key(), problem.since(known == null ? timeMs : known.sinceMs()), Problem::and);
         });
         for (Problem problem : open.values()) {
-            if (!now.containsKey(problem.key())) {
-                String message = describeEnd(problem, now.values(), timeMs);
-                emit(problem, timeMs, origin, "problem-ended", Severity.INFO, message);
-            }
-        }
-        for (Problem problem : now.values()) {
-            if (!open.containsKey(problem.key())) {
+            announceIfDue(problem, origin, timeMs);
+            if (!now.containsKey(problem.key()) && announced.remove(problem.key())) {
                 emit(
                         problem,
                         timeMs,
                         origin,
-                        "problem-began",
-                        problem.severity(),
-                        problem.code() + " has begun: " + problem.describe());
+                        "problem-ended",
+                        Severity.INFO,
+                        describeEnd(problem, now.values(), timeMs));
             }
         }
+        now.values().forEach(problem -> announceIfDue(problem, origin, timeMs));
         open = now;
         version = imageVersion;
         return List.copyOf(now.values());
+    }
+
+    private void announceIfDue(Problem problem, Origin origin, long timeMs) {
+        boolean isDue = !problem.is(ProblemCode.NO_CONTROLLER) || timeMs - problem.sinceMs() >= ELECTION_MS;
+        if (isDue && announced.add(problem.key())) {
+            String message = problem.code() + " has begun: " + problem.describe();
+            emit(problem, problem.sinceMs(), origin, "problem-began", problem.severity(), message);
+        }
     }
 
     private String describeEnd(Problem problem, Collection<Problem> remaining, long timeMs) {

@@ -176,6 +176,29 @@ class MetadataEventsTest {
     }
 
     @Test
+    void onlyALastingLossOfTheControllerMakesEvents() {
+        ProblemTracker tracker = new ProblemTracker(1, events::add);
+        List<Problem> lost = List.of(ProblemCode.NO_CONTROLLER.at(1, ""));
+        tracker.update(lost, 1, 5_000);
+        tracker.update(List.of(), 1, 5_200);
+        tracker.update(lost, 1, 6_000);
+        tracker.update(List.of(), 1, 9_000);
+        assertThat(events)
+                .extracting(it -> it.timeMs() + " " + it.type())
+                .containsExactly("6000 problem-began", "9000 problem-ended");
+    }
+
+    @Test
+    void aFencePrecedesTheChangesThatItsRecordFollows() {
+        changeAll(it -> it.withLeader(1).withIsr(List.of(1, 2)));
+        apply(new BrokerFencingChanged(3, 3, true));
+        settle();
+        assertThat(EventHistory.merge(events, List.of(), 100).events())
+                .extracting(ClusterEvent::type)
+                .containsExactly("node-fenced", "leaders-moved", "isr-left");
+    }
+
+    @Test
     void anUnreachableNodeThatIsFencedIsNotReportedAsRecovered() {
         ProblemTracker tracker = new ProblemTracker(1, events::add);
         tracker.update(List.of(ProblemCode.NODE_UNREACHABLE.at(3, "")), 1, 5_000);

@@ -13,11 +13,13 @@ import static io.tailrace.protocol.health.ProblemCode.NO_MAJORITY;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -30,6 +32,18 @@ import org.jspecify.annotations.Nullable;
  * the one with the newest metadata also for the cluster and for the silent nodes.
  */
 public final class ClusterHealth {
+
+    /** The effects of these say that clients are served, which takes a controller. */
+    private static final Set<ProblemCode> ABSORBED = EnumSet.of(
+            DISK_HUNG,
+            ProblemCode.DISK_FAILED,
+            NODE_DOWN,
+            ProblemCode.BACKUP_FAILING,
+            DISK_SLOW,
+            LINK_BROKEN,
+            NODE_STOPPED,
+            ProblemCode.UNDER_REPLICATED,
+            ProblemCode.MOVES_STUCK);
 
     private final SortedMap<Integer, NodeReport> reports = new TreeMap<>();
     private final NodeReport view;
@@ -123,6 +137,9 @@ public final class ClusterHealth {
                     .findFirst()
                     .orElse(0);
             problems.values().removeIf(it -> it.is(NO_CONTROLLER));
+            problems.replaceAll((key, it) -> ABSORBED.stream().anyMatch(it::is)
+                    ? it.withEffect("See no-majority: other nodes cannot take over.")
+                    : it);
             add(NO_MAJORITY.inCluster(message).since(sinceMs));
         }
     }

@@ -37,6 +37,10 @@ public record Problem(
         return new Problem(code, severity, node, timeMs, message, effect, remedy);
     }
 
+    Problem withEffect(String changed) {
+        return new Problem(code, severity, node, sinceMs, message, changed, remedy);
+    }
+
     /** Returns this problem with the message of another one appended. */
     public Problem and(Problem other) {
         return new Problem(code, severity, node, sinceMs, message + "; " + other.message, effect, remedy);

@@ -15,8 +15,8 @@ import java.util.Optional;
 public enum ProblemCode {
     NO_MAJORITY(
             CRITICAL,
-            "No partition gets a new leader, and writes with acks=all wait for the missing replicas.",
-            "Start the missing voters, or repair the network to them."),
+            "No partition gets a new leader, consumer groups stop, and writes wait for the missing replicas.",
+            "Start the missing voters, restart those that hang, or repair the network to them."),
     CLUSTER_CONFLICT(
             CRITICAL,
             "The node is not ready, and clients may reach the wrong cluster.",

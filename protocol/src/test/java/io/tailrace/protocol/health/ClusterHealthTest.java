@@ -43,6 +43,15 @@ class ClusterHealthTest {
     }
 
     @Test
+    void withoutAMajorityNoProblemSaysThatClientsAreServed() {
+        ClusterHealth health = health(stale(1, NODE_DOWN.at(3, ""), UNDER_REPLICATED.inCluster("")));
+        assertThat(health.problems())
+                .filteredOn(it -> it.is(NODE_DOWN) || it.is(UNDER_REPLICATED))
+                .hasSize(2)
+                .allMatch(it -> it.effect().startsWith("See no-majority"));
+    }
+
+    @Test
     void aNodeThatIsCutOffBlamesNoOther() {
         NodeReport cutOff = stale(3, NO_CONTROLLER.at(3, ""), NODE_UNREACHABLE.at(1, ""), NODE_UNREACHABLE.at(2, ""));
         ClusterHealth health =

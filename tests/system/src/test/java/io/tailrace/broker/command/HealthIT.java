@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.backups.Backups;
+import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +52,13 @@ final class HealthIT {
     }
 
     @Test
+    void aNodeThatIsDownLeadsToTheAdviceToAskAnother() throws Exception {
+        assertThat(TypedLine.run("127.0.0.1:" + FreePorts.one(), new byte[0], "status")
+                        .complaints())
+                .contains("nothing listens on", "ask another one");
+    }
+
+    @Test
     void aDirectoryThatCannotBeWrittenIsNamed() throws Exception {
         Path second = dir.resolve("second");
         try (BrokerFixture node = BrokerFixture.start(dir, "log.dirs", dir.resolve("first") + "," + second)) {
@@ -61,7 +69,8 @@ final class HealthIT {
             Files.createDirectories(file.resolve("obstacle"));
             node.restart();
 
-            assertThat(text(node, "status")).contains("CRITICAL disk-failed", "node 1: the directory " + second);
+            assertThat(text(node, "status"))
+                    .contains("CRITICAL disk-failed", "node 1: the directory " + second, file.toString());
             assertThat(text(node, "events")).contains("disk-failed has begun");
             assertThat(Http.get(node.web() + "readyz").body()).startsWith("ok, but the directory " + second);
         }
@@ -76,8 +85,8 @@ final class HealthIT {
             assertThat(text(node, "status")).doesNotContain("backup-failing").contains("Status:");
         }
         try (BrokerFixture node = BrokerFixture.start(dir.resolve("data"), backups.settings())) {
-            eventually(() ->
-                    assertThat(text(node, "status")).contains("CRITICAL backup-failing", "no complete restore point"));
+            eventually(() -> assertThat(text(node, "status"))
+                    .contains("CRITICAL backup-failing", "the backup fails: [backup.to]"));
             assertThat(text(node, "status")).doesNotContain(obstacle.toString());
 
             Files.delete(obstacle);

@@ -135,25 +135,29 @@ public final class BackupStatus {
     }
 
     /**
-     * Returns how the backup fails, if it does. The text does not name the store, which needs the right to describe
+     * Returns why the backup fails, if it does. The text omits the store's address, which needs the right to describe
      * settings. A node that has just started first waits for a restore point, as long as it would for any later one.
      *
      * @param runningMs the time since this node's backup started
      */
     public Optional<String> failure(long nowMs, long runningMs) {
         BackupState known = state;
-        if (!known.faults().isEmpty() || incidents(known, metadata.image()).anyMatch(Incident::isProblem)) {
-            return Optional.of("the backup has lost or missed data");
+        ClusterImage image = metadata.image();
+        List<String> causes = problems(known, image, nowMs);
+        boolean isStarting = known.lastWholeMs() == 0
+                && !isOverdue(runningMs)
+                && known.faults().isEmpty()
+                && incidents(known, image).noneMatch(Incident::isProblem);
+        if (causes.isEmpty() || isStarting) {
+            return Optional.empty();
         }
-        if (known.lastWholeMs() == 0) {
-            return isOverdue(runningMs)
-                    ? Optional.of("the backup has made no complete restore point, or cannot read its store")
-                    : Optional.empty();
-        }
-        return isOverdue(ageMs(known, nowMs))
-                ? Optional.of("the backup has made no complete restore point since "
-                        + Instant.ofEpochMilli(known.lastWholeMs()).truncatedTo(ChronoUnit.SECONDS))
-                : Optional.empty();
+        String newest = known.lastWholeMs() == 0
+                ? "no complete restore point is known"
+                : "the newest complete restore point is from "
+                        + Instant.ofEpochMilli(known.lastWholeMs()).truncatedTo(ChronoUnit.SECONDS);
+        return Optional.of(
+                "the backup fails: " + causes.getFirst().replace(rules.address().toString(), "[backup.to]") + " ("
+                        + (causes.size() > 1 ? causes.size() + " problems in all; " : "") + newest + ")");
     }
 
     private long ageMs(BackupState known, long nowMs) {

@@ -111,15 +111,18 @@ final class BackupStatusTest {
     void failsOnlyWhenAPointIsOverdueOrDataIsLost() {
         BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
         assertThat(status.failure(nowMs, 0)).isEmpty();
-        assertThat(status.failure(nowMs, HOUR_MS)).get().asString().contains("no complete restore point, or");
+        assertThat(status.failure(nowMs, HOUR_MS)).get().asString().contains("no complete restore point is known");
 
         status.state(cluster.state);
         long pointMs = cluster.state.lastPointMs();
         assertThat(status.failure(pointMs, HOUR_MS)).isEmpty();
-        assertThat(status.failure(pointMs + HOUR_MS, 0)).get().asString().contains("no complete restore point since");
+        assertThat(status.failure(pointMs + HOUR_MS, 0)).get().asString().contains("restore point is from");
 
-        status.state(cluster.state.lost("the store has disappeared"));
-        assertThat(status.failure(pointMs, 0)).hasValue("the backup has lost or missed data");
+        status.state(cluster.state.lost(ModelCluster.rules(HOUR_MS, 0).address() + " has disappeared"));
+        assertThat(status.failure(pointMs, 0))
+                .get()
+                .asString()
+                .startsWith("the backup fails: [backup.to] has disappeared (");
     }
 
     @Test

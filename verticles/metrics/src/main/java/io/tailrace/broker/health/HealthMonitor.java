@@ -205,7 +205,8 @@ public final class HealthMonitor {
         List<Integer> voters = metadata.voters();
         List<Problem> found = new ArrayList<>(sources.problems());
         found.addAll(clusterProblems.find(nodeId, image, voters, metadata.moves(), sources.minInSync()));
-        problems = tracker.update(found, image.version(), System.currentTimeMillis());
+        // A source may already have seen the next image, as with this node's own demotion.
+        problems = tracker.update(found, metadata.image().version(), System.currentTimeMillis());
         List<BrokerImage> nodes = ClusterProblems.expectedNodes(image);
         return new NodeReport(
                 nodeId,

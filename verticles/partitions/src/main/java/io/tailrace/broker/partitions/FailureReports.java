@@ -7,12 +7,14 @@ import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest.FailedReplica;
 import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
 import io.tailrace.log.PartitionLog;
+import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
@@ -42,7 +44,7 @@ final class FailureReports {
     private final LogHoles holes = new LogHoles();
     private boolean inFlight;
     private volatile Set<TopicPartition> corrupt = Set.of();
-    private volatile List<Path> offline = List.of();
+    private volatile Map<Path, StorageException> offline = Map.of();
 
     FailureReports(Context shard, ControllerClient controller, int nodeId, Runnable onCorruption) {
         this.onCorruption = onCorruption;
@@ -57,13 +59,13 @@ final class FailureReports {
     }
 
     /** Returns the directories that were offline at the last check. Any thread may call this. */
-    List<Path> offlineDirectories() {
+    Map<Path, StorageException> offlineDirectories() {
         return offline;
     }
 
     /** Checks for failed replicas, and reports them if there are any. */
     void check(HostedPartitions partitions) {
-        offline = partitions.shardLog().offlineDirectories();
+        offline = partitions.shardLog().directoryFailures();
         long nowMs = SteadyClock.nowMs();
         long brokerEpoch = partitions.brokerEpoch();
         if (inFlight || brokerEpoch < 0) {

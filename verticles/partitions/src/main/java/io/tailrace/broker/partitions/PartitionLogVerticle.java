@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.partitions;
 
+import io.tailrace.log.disk.StorageException;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.VerticleBase;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
@@ -50,7 +51,7 @@ public final class PartitionLogVerticle extends VerticleBase {
     }
 
     /** Returns the log directories that this shard has taken offline. Any thread may call this. */
-    public List<Path> offlineDirectories() {
+    public Map<Path, StorageException> offlineDirectories() {
         return shard.offlineDirectories();
     }
 

@@ -37,6 +37,7 @@ import io.tailrace.cluster.replication.ReplicaSet;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.ShardLog;
+import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -45,7 +46,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.MessageConsumer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -203,7 +203,7 @@ final class Shard implements ReadPipeline.Host {
         return failures.corrupt();
     }
 
-    List<Path> offlineDirectories() {
+    Map<Path, StorageException> offlineDirectories() {
         return failures.offlineDirectories();
     }
 
