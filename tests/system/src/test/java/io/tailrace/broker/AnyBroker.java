@@ -2,6 +2,7 @@
 package io.tailrace.broker;
 
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Golden;
 import io.tailrace.support.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +41,9 @@ public final class AnyBroker extends StockClients implements AutoCloseable {
         if (!CHOSEN.isEmpty()) {
             return start(dir);
         }
-        NodeProcess node = NodeProcess.start(dir, List.of("@../bin/jvm/common", "@../bin/jvm/broker"));
+        Path flags = Golden.REPOSITORY.resolve("bin/jvm");
+        NodeProcess node =
+                NodeProcess.start(dir, List.of("@" + flags.resolve("common"), "@" + flags.resolve("broker")));
         return new AnyBroker(node.address(), node);
     }
 

@@ -15,6 +15,7 @@ import io.tailrace.client.TailraceClient;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Golden;
 import io.tailrace.support.LogLines;
 import io.vertx.core.Vertx;
 import java.io.ByteArrayOutputStream;
@@ -241,7 +242,9 @@ final class SilentNodeIT {
 
     private Process startPage() throws Exception {
         String url = "ws://127.0.0.1:" + (firstHttpPort + silent - 1) + "/v1/socket";
-        String script = "../../websocket-gateway/src/test/js/on-a-silent-node.js";
+        String script = Golden.REPOSITORY
+                .resolve("websocket-gateway/src/test/js/on-a-silent-node.js")
+                .toString();
         processes.add(Command.of("node", "--experimental-websocket", script, url, "pages")
                 .start(dir.resolve("page.log")));
         return processes.getLast();
