@@ -89,7 +89,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
         return values.maxBatchBytes;
     }
 
-    /** Returns how long a batch waits for more records. The default is empty: the producer decides by itself. */
+    /** Returns how long a batch waits for more records. If empty, the default, it waits only while sends are frequent. */
     public Optional<Duration> linger() {
         return values.linger;
     }

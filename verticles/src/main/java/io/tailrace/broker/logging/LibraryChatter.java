@@ -32,7 +32,10 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
     /** The logger of Hazelcast's joiner. */
     private static final String JOINER = "io.tailrace.broker.membership.MemberContext$";
 
-    /** These fail while members disagree about who belongs to the cluster, as after a pause. A merge follows. */
+    /**
+     * Hazelcast's membership operations fail while its members have different member lists, as after a long pause.
+     * Hazelcast then merges the members by itself.
+     */
     private static final String MEMBER_OPERATIONS = "com.hazelcast.internal.cluster.impl.operations.";
 
     private static final Pattern PEER_IS_GONE = Pattern.compile("Connection reset|Connection timed out|Broken pipe");

@@ -41,7 +41,10 @@ public final class Reader implements Lifecycle.Part, Steerable {
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Reader");
 
-    /** The heap that the records of one portion may take beside the response. Each portion wakes two threads. */
+    /**
+     * The maximum heap for the records that a subscriber gets at a time, in addition to the fetch response. It is large
+     * because each such portion costs two thread wake-ups.
+     */
     private static final int PORTION_BYTES = 256 << 10;
 
     /** Ordered for fairness: a partition moves to the end when it returns records. */

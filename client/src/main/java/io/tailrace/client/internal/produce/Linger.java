@@ -23,7 +23,7 @@ final class Linger {
     private final Runnable onEnd;
     private final SendRate rate = new SendRate(SteadyClock.nowMs());
 
-    /** The readers of the inboxes that may hold records without having woken the client's context. */
+    /** The tasks that drain inboxes. While the writer lingers, a new record in an inbox does not schedule its task. */
     private final Set<Runnable> readers = new LinkedHashSet<>();
 
     private long timerId = NO_TIMER;

@@ -306,7 +306,7 @@ public final class PartitionQueue {
         }
     }
 
-    /** Halves the oldest batch, and the size of later ones. Each record keeps its sequence number. */
+    /** Splits the oldest batch in two, and limits new batches to half its size. Each record keeps its sequence number. */
     private void splitOldest() {
         Batch whole = batches.remove(0);
         int half = whole.records.size() / 2;

@@ -10,9 +10,10 @@ package io.tailrace.client.internal.produce;
  */
 final class SendRate {
 
-    /** The length of a wait, including its probe. It is also the default of Kafka's {@code linger.ms}. */
+    /** How long a batch lingers, including {@link #PROBE_MS}. It equals the default of Kafka's {@code linger.ms}. */
     static final long WAIT_MS = 5;
 
+    /** The last part of a linger. If no record arrives in it, the senders are probably waiting for results. */
     static final long PROBE_MS = 1;
 
     /** The time over which records and requests are counted. */

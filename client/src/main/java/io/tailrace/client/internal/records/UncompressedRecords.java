@@ -104,7 +104,7 @@ final class UncompressedRecords implements CloseableIterator<Record> {
     @Override
     public void close() {}
 
-    /** A record without headers. Thread-safe, because it uses only the final fields of its iterator. */
+    /** A record without headers. Any thread may use it, because it reads only final fields of the enclosing iterator. */
     private final class Plain implements Record {
 
         private final int sizeInBytes;

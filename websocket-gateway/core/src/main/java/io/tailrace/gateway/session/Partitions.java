@@ -15,7 +15,7 @@ public sealed interface Partitions {
         return listed.isEmpty() ? ALL : new Listed(listed);
     }
 
-    /** Returns the partitions to read while the topic has {@code count}; empty if it has too few for this choice. */
+    /** Returns the selected partitions of a topic with {@code count} partitions, or none if the topic has too few. */
     List<Integer> among(int count);
 
     /** Returns the error message for a topic that has too few partitions. */
