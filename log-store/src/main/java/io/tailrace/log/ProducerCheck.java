@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
+import io.tailrace.log.append.PreparedAppend;
+import java.nio.ByteBuffer;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.ProducerVerdict;
 import io.tailrace.log.producer.TransactionTerms;
@@ -23,9 +25,7 @@ final class ProducerCheck {
             switch (producers.check(batches, origin, terms)) {
                 case ProducerVerdict.Accepted accepted -> {}
                 case ProducerVerdict.Duplicate original -> {
-                    long appendTimeMs = log.config().records().usesLogAppendTime() ? original.timestamp() : -1;
-                    return new AppendResult.Duplicate(
-                            original.firstOffset(), original.lastOffset() + 1, appendTimeMs, log.logStartOffset());
+                    return duplicate(original, log);
                 }
                 case ProducerVerdict.Refused refused -> {
                     return new AppendResult.Rejected(refused.error(), refused.message());
@@ -33,5 +33,20 @@ final class ProducerCheck {
             }
         }
         return null;
+    }
+
+    /** Returns the result for a batch that has failed validation: its rejection, unless an earlier attempt was stored. */
+    static AppendResult ofInvalid(
+            ProducerStates producers, ByteBuffer records, AppendOrigin origin, PreparedAppend.Rejected rejected, LogState log) {
+        ProducerVerdict.Duplicate original = producers.findOriginal(records, origin);
+        return original != null
+                ? duplicate(original, log)
+                : new AppendResult.Rejected(rejected.error(), rejected.message(), rejected.recordErrors());
+    }
+
+    private static AppendResult duplicate(ProducerVerdict.Duplicate original, LogState log) {
+        long appendTimeMs = log.config().records().usesLogAppendTime() ? original.timestamp() : -1;
+        return new AppendResult.Duplicate(
+                original.firstOffset(), original.lastOffset() + 1, appendTimeMs, log.logStartOffset());
     }
 }

@@ -65,7 +65,7 @@ final class Staging {
             return switch (shard.preparation().prepare(buffer, appendTerms)) {
                 case PreparedAppend.Ready ready -> stage(loaded, ready, origin, terms);
                 case PreparedAppend.Rejected rejected ->
-                    new AppendResult.Rejected(rejected.error(), rejected.message(), rejected.recordErrors());
+                    ProducerCheck.ofInvalid(loaded.producers(), buffer, origin, rejected, state);
                 case PreparedAppend.OutOfPlace outOfPlace ->
                     new AppendResult.Rejected(
                             Errors.OFFSET_OUT_OF_RANGE,

@@ -6,6 +6,7 @@ import static io.tailrace.log.Logs.append;
 import static io.tailrace.log.Logs.commit;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.TransactionTerms;
@@ -99,6 +100,17 @@ class RememberedProducersTest {
         reopen();
 
         assertThat(appendPage(batch(NEW, 3, 1))).isInstanceOf(AppendResult.Appended.class);
+    }
+
+    @Test
+    void aStoredBatchIsADuplicateEvenIfTheTopicNowRejectsIt() {
+        log.updateConfig(LogConfig.from(Map.of("max.message.bytes", "100")));
+
+        assertThat(append(log, batch(OLD, 490, 10)))
+                .isInstanceOfSatisfying(AppendResult.Duplicate.class, it -> assertThat(it.baseOffset()).isEqualTo(490));
+        assertThat(append(log, batch(OLD, 500, 10)))
+                .isInstanceOfSatisfying(AppendResult.Rejected.class, it -> assertThat(it.error())
+                        .isEqualTo(Errors.MESSAGE_TOO_LARGE));
     }
 
     private void aNewProducerBeginsAtZero() {

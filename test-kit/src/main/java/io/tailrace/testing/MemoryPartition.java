@@ -67,7 +67,10 @@ final class MemoryPartition {
         PreparedAppend prepared =
                 preparation.prepare(own, new AppendTerms(config, origin, endOffset, 0, System.currentTimeMillis()));
         if (prepared instanceof PreparedAppend.Rejected rejected) {
-            return Appended.rejected(rejected.error(), rejected.message());
+            ProducerVerdict.Duplicate original = producers.findOriginal(own, origin);
+            return original != null
+                    ? new Appended(Errors.NONE, "", original.firstOffset(), -1)
+                    : Appended.rejected(rejected.error(), rejected.message());
         }
         PreparedAppend.Ready ready = (PreparedAppend.Ready) prepared;
         RecordBatchView batch =

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.producer;
 
+import io.tailrace.protocol.record.BatchVerdict;
+import io.tailrace.protocol.record.BatchChecks;
+import java.nio.ByteBuffer;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.util.ArrayList;
@@ -123,6 +126,25 @@ public final class ProducerStates {
         }
         return SequenceChecks.checkData(
                 known, verifications.find(batch.producerId()), batch, origin, terms.hasOwnEpoch());
+    }
+
+    /**
+     * Returns the stored original of a batch that has failed validation, or null if there is none. A topic's rules may
+     * change between two attempts, and the producer must not be told that a stored batch was rejected.
+     */
+    public ProducerVerdict.@Nullable Duplicate findOriginal(ByteBuffer records, AppendOrigin origin) {
+        if (!origin.isProducer()
+                || BatchChecks.framing(records, records.position(), records.limit()) != BatchVerdict.VALID) {
+            return null;
+        }
+        RecordBatchView batch = new RecordBatchView().at(records, records.position());
+        ProducerState known = producers.get(batch.producerId());
+        int slot = known == null ? -1 : known.find(batch.producerEpoch(), batch.baseSequence(), batch.lastSequence());
+        boolean isRetry = slot >= 0
+                && batch.sizeInBytes() == records.remaining()
+                && !batch.isControl()
+                && BatchChecks.produced(batch) == BatchVerdict.VALID;
+        return known != null && isRetry ? known.duplicate(slot) : null;
     }
 
     /**

@@ -89,8 +89,11 @@ public final class PartitionQueue {
             return (baseSequence + index) & Integer.MAX_VALUE;
         }
 
+        /** Returns a part of this batch. A broker that may have stored the whole may have stored the part. */
         private Batch slice(int from, int to) {
-            return new Batch(identity, sequence(from), deadlineMs, records.subList(from, to));
+            Batch part = new Batch(identity, sequence(from), deadlineMs, records.subList(from, to));
+            part.openAttempts = openAttempts;
+            return part;
         }
     }
 

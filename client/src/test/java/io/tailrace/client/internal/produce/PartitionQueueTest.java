@@ -180,6 +180,17 @@ final class PartitionQueueTest {
     }
 
     @Test
+    void theHalvesOfABatchThatMayBeStoredDoNotPassOnTheirSequence() {
+        queue.identify(SOMEBODY);
+        add(2);
+        queue.again(sent()); // the response is lost, and the topic's limit is lowered
+        queue.rejected(sent(), Errors.MESSAGE_TOO_LARGE, null);
+        queue.rejected(sent(), Errors.MESSAGE_TOO_LARGE, null);
+        assertThat(queue.hasIdentity()).isFalse();
+        assertThat(renounced).hasSize(1);
+    }
+
+    @Test
     void aCancelledRecordIsLeftOutAsLongAsNoBrokerCanHaveIt() {
         queue.identify(SOMEBODY);
         Cancelled before = new Cancelled();

@@ -110,6 +110,19 @@ class BatchingTest extends InMemoryFixture {
         assertThat(values(orders)).isEqualTo(numbers(3_000));
     }
 
+    @Test
+    void aStoredBatchIsAcknowledgedAlthoughTheLimitIsLoweredBeforeItsRetry() {
+        connectWith(options -> options.withLinger(HOUR));
+        broker.createTopic(orders, 1);
+        broker.loseNextConfirmation(orders);
+        CompletableFuture<Long> sent = producer.sendAll(records(100)).subscribeAsCompletionStage();
+        await(() -> !values(orders).isEmpty());
+        broker.createTopic(orders, 1, Map.of("max.message.bytes", "300"));
+        await(sent::isDone);
+        assertThat(sent).isCompletedWithValue(100L);
+        assertThat(values(orders)).isEqualTo(numbers(100));
+    }
+
     private void injectFault(RecordMetadata written) {
         switch ((int) written.offset()) {
             case 100, 1_600 -> broker.loseNextConfirmation(orders);
