@@ -90,9 +90,7 @@ public final class BenchPage {
      */
     public static String markdown(Comparison comparison, String command, Map<String, String> facts) {
         List<String> names = comparison.targets().stream().map(Target::name).toList();
-        List<String> lines = new ArrayList<>(List.of("# " + String.join(" beside ", names), "", "| | |", "|---|---|"));
-        facts.forEach((heading, fact) -> lines.add("| " + cell(heading) + " | " + cell(fact) + " |"));
-        lines.add("");
+        List<String> lines = new ArrayList<>(List.of(top(names, facts), ""));
         lines.add(
                 "Medians of the rounds with their 95 % interval; with fewer than six rounds, the lowest and highest value.");
         lines.add(
@@ -104,6 +102,22 @@ public final class BenchPage {
             lines.addAll(rows);
         });
         return String.join("\n", lines) + "\n";
+    }
+
+    /** Returns the title of a page, and the table of its test conditions. */
+    public static String top(List<String> names, Map<String, String> facts) {
+        List<String> lines = new ArrayList<>(List.of("# " + String.join(" beside ", names), "", "| | |", "|---|---|"));
+        facts.forEach((heading, fact) -> lines.add("| " + cell(heading) + " | " + cell(fact) + " |"));
+        return String.join("\n", lines);
+    }
+
+    /** Returns one table with all measures, each under its own name. */
+    public static String table(Comparison comparison) {
+        List<Ratio> ratios = comparison.ratios();
+        List<String> lines = new ArrayList<>(
+                head(comparison.targets().stream().map(Target::name).toList(), ratios));
+        comparison.rows().forEach((name, row) -> lines.add(line("`" + name + "`, " + row.unit(), row, ratios)));
+        return String.join("\n", lines);
     }
 
     /** Returns the Markdown rows of each table, keyed by the table's heading. */

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * <p>A machine's speed drifts over time, but hardly within a round, so the ratios between brokers in the same round are
  * not affected. The order of the brokers changes each round, so that none always runs after the same one.
  */
-final class BenchRounds {
+public final class BenchRounds {
 
     /** The warm-up ends when a round's CPU time differs from the previous round's by at most this fraction. */
     private static final double WARM_TOLERANCE = 0.1;
@@ -148,7 +148,7 @@ final class BenchRounds {
      * Returns the indexes of the targets in the order in which they run in a round. The order rotates by one each
      * round, and reverses after each full rotation.
      */
-    static int[] order(int targetCount, int round) {
+    public static int[] order(int targetCount, int round) {
         int direction = Math.floorDiv(round, targetCount) % 2 == 0 ? 1 : -1;
         return IntStream.range(0, targetCount)
                 .map(turn -> Math.floorMod(round + direction * turn, targetCount))

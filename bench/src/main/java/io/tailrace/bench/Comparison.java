@@ -13,7 +13,7 @@ public final class Comparison {
     private final List<Target> targets;
     private final Map<String, Row> rows = new LinkedHashMap<>();
 
-    Comparison(List<Target> targets) {
+    public Comparison(List<Target> targets) {
         this.targets = List.copyOf(targets);
     }
 
@@ -61,14 +61,14 @@ public final class Comparison {
         return targets;
     }
 
-    /** Returns the ratios of the first target to all others, and then those of an unsynced Tailrace to the peers. */
+    /** Returns the ratios of the first target to all others, and then those of its variants to the peers. */
     List<Ratio> ratios() {
         List<Ratio> ratios = new ArrayList<>();
         for (int dividend = 0; dividend < targets.size(); dividend++) {
             for (int divisor = 1; divisor < targets.size(); divisor++) {
                 if (dividend == 0
-                        || (targets.get(dividend).isUnsynced()
-                                && !targets.get(divisor).isUnsynced())) {
+                        || (targets.get(dividend).isVariant()
+                                && !targets.get(divisor).isVariant())) {
                     ratios.add(new Ratio(dividend, divisor));
                 }
             }
@@ -80,7 +80,7 @@ public final class Comparison {
         return rows;
     }
 
-    void add(int target, List<Measure> measures) {
+    public void add(int target, List<Measure> measures) {
         for (Measure measure : measures) {
             rows.computeIfAbsent(measure.name(), name -> emptyRow(measure.unit()))
                     .samples()

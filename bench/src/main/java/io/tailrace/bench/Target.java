@@ -17,7 +17,7 @@ import java.util.Optional;
  *     empty storage unless the environment variable {@code KEEP} is 1. Empty if the bench cannot start the broker
  * @param clientSettings settings that every client needs, such as those for TLS
  * @param folders the folders that contain the nodes' data, if they are known
- * @param isUnsynced true for this build with Kafka's promise, which gets ratios of its own
+ * @param isVariant true for this build in another setup, such as with Kafka's promise. It gets ratios of its own
  */
 public record Target(
         String name,
@@ -26,7 +26,7 @@ public record Target(
         Optional<String> startCommand,
         Map<String, String> clientSettings,
         List<Path> folders,
-        boolean isUnsynced) {
+        boolean isVariant) {
 
     public Target {
         pids = List.copyOf(pids);

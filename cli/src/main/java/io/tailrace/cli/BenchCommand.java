@@ -144,7 +144,7 @@ public final class BenchCommand {
         return 0;
     }
 
-    private static void checkFolder(Path folder) {
+    static void checkFolder(Path folder) {
         if (!Files.isDirectory(folder)) {
             throw new IllegalArgumentException("there is no folder " + folder);
         }
@@ -178,18 +178,16 @@ public final class BenchCommand {
     }
 
     private void compareOwn() throws Exception {
-        Path parent = Path.of(call.value("--dir")
-                .orElse(Files.isDirectory(Path.of("/var/tmp")) ? "/var/tmp" : System.getProperty("java.io.tmpdir")));
         Bench.Plan plan = plan(Suite.forOwnBrokers(), true);
         OwnBrokers.Choice choice = new OwnBrokers.Choice(
-                peers(),
+                peers(call),
                 call.number("--nodes").orElse(1),
                 numbers(call, "--delay"),
                 call.all("--disk").stream().map(SlowDisk::parse).toList(),
                 call.has("--tls"),
                 call.pairs("--option"),
                 CoreSplit.of(cores()),
-                parent,
+                dataParent(call),
                 call.value("--logs").map(Path::of));
         try (OwnBrokers brokers = OwnBrokers.prepare(choice, plan, call.err())) {
             Bench.Result result = run(brokers.startable(), brokers, plan, brokers.facts());
@@ -201,7 +199,12 @@ public final class BenchCommand {
         }
     }
 
-    private List<String> peers() {
+    static Path dataParent(Invocation call) {
+        return Path.of(call.value("--dir")
+                .orElse(Files.isDirectory(Path.of("/var/tmp")) ? "/var/tmp" : System.getProperty("java.io.tmpdir")));
+    }
+
+    static List<String> peers(Invocation call) {
         return call.has("--peer")
                 ? call.all("--peer").stream().filter(it -> !it.equals("none")).toList()
                 : List.of(OwnBrokers.KAFKA);
@@ -267,11 +270,11 @@ public final class BenchCommand {
         facts.put("date", LocalDate.now().toString());
         facts.putAll(machine);
         facts.put("rounds", result.rounds());
-        return BenchPage.markdown(result.comparison(), typed(), facts);
+        return BenchPage.markdown(result.comparison(), typed("bench", call), facts);
     }
 
-    private String typed() {
-        StringBuilder line = new StringBuilder("bin/tailrace bench");
+    static String typed(String command, Invocation call) {
+        StringBuilder line = new StringBuilder("bin/tailrace " + command);
         call.options()
                 .forEach((name, values) -> values.forEach(
                         value -> line.append(' ').append(value.equals(name) ? name : name + " " + quoted(value))));

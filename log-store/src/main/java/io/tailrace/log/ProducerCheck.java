@@ -2,11 +2,11 @@
 package io.tailrace.log;
 
 import io.tailrace.log.append.PreparedAppend;
-import java.nio.ByteBuffer;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.ProducerVerdict;
 import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the batches of an append against the log's producer state. */
@@ -37,7 +37,11 @@ final class ProducerCheck {
 
     /** Returns the result for a batch that has failed validation: its rejection, unless an earlier attempt was stored. */
     static AppendResult ofInvalid(
-            ProducerStates producers, ByteBuffer records, AppendOrigin origin, PreparedAppend.Rejected rejected, LogState log) {
+            ProducerStates producers,
+            ByteBuffer records,
+            AppendOrigin origin,
+            PreparedAppend.Rejected rejected,
+            LogState log) {
         ProducerVerdict.Duplicate original = producers.findOriginal(records, origin);
         return original != null
                 ? duplicate(original, log)

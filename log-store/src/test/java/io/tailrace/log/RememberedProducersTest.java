@@ -6,13 +6,13 @@ import static io.tailrace.log.Logs.append;
 import static io.tailrace.log.Logs.commit;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.TransactionTerms;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -107,7 +107,8 @@ class RememberedProducersTest {
         log.updateConfig(LogConfig.from(Map.of("max.message.bytes", "100")));
 
         assertThat(append(log, batch(OLD, 490, 10)))
-                .isInstanceOfSatisfying(AppendResult.Duplicate.class, it -> assertThat(it.baseOffset()).isEqualTo(490));
+                .isInstanceOfSatisfying(AppendResult.Duplicate.class, it -> assertThat(it.baseOffset())
+                        .isEqualTo(490));
         assertThat(append(log, batch(OLD, 500, 10)))
                 .isInstanceOfSatisfying(AppendResult.Rejected.class, it -> assertThat(it.error())
                         .isEqualTo(Errors.MESSAGE_TOO_LARGE));

@@ -141,16 +141,15 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     private static Map<String, Build> builds(List<String> peers, PrintStream err)
             throws IOException, InterruptedException {
         Map<String, Build> builds = new LinkedHashMap<>(Map.of("Tailrace", TailraceNode.ours()));
-        for (String peer : peers) {
-            int equals = peer.matches("[^/=]+=.+") && !Files.exists(Path.of(peer)) ? peer.indexOf('=') : -1;
-            Build build = Build.find(peer.substring(equals + 1), err);
-            String name = equals < 0 ? build.defaultName() : peer.substring(0, equals);
-            builds.put(unique(name, builds.keySet()), build);
+        for (String text : peers) {
+            PeerOption peer = PeerOption.parse(text);
+            Build build = Build.find(peer.location(), err);
+            builds.put(peer.uniqueName(build.defaultName(), builds.keySet()), build);
         }
         return builds;
     }
 
-    private static String unique(String name, Set<String> taken) {
+    static String unique(String name, Set<String> taken) {
         String unique = name;
         for (int n = 2; taken.contains(unique); n++) {
             unique = name + " " + n;
@@ -159,7 +158,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     }
 
     private void prepare(Map<String, Build> builds, Bench.Plan plan) throws IOException, InterruptedException {
-        cleanup.add(this::deleteFolder);
+        cleanup.add(() -> deleteFolder(folder));
         if (plan.needsRetention()) {
             nodeSettings.put(RETENTION_INTERVAL, "1000");
         }
@@ -307,7 +306,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         return started.stream().map(StartedBroker::pid).toList();
     }
 
-    private static String lastLines(Path node) throws IOException {
+    static String lastLines(Path node) throws IOException {
         List<String> lines = Files.readAllLines(node.resolve("log"));
         return String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size()));
     }
@@ -339,7 +338,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         }
     }
 
-    private void deleteFolder() throws IOException {
+    static void deleteFolder(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);

@@ -3,6 +3,7 @@ package io.tailrace.bench.local;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import java.util.stream.Stream;
  * @param isUnsynced true if it promises only what Kafka does by default: it neither syncs appends, nor uses TLS between
  *     nodes
  */
-record TailraceNode(String program, Path home, boolean isUnsynced) implements Build {
+public record TailraceNode(String program, Path home, boolean isUnsynced) implements Build {
 
     private static final String MAIN = "io.tailrace.broker.Main";
     private static final int AOT_CACHE = 25;
@@ -31,8 +32,22 @@ record TailraceNode(String program, Path home, boolean isUnsynced) implements Bu
     private static final String SECRET = UUID.randomUUID().toString();
 
     /** Returns the Tailrace build that this process runs from. */
-    static TailraceNode ours() {
+    public static TailraceNode ours() {
         return new TailraceNode(System.getProperty("java.class.path"), ourHome(), false);
+    }
+
+    /**
+     * Finds the build that the user has named.
+     *
+     * @throws IllegalArgumentException if the location has no Tailrace
+     */
+    public static TailraceNode find(String location, PrintStream err) throws IOException, InterruptedException {
+        // Build.find would download Kafka for these names.
+        boolean isKafka = location.equals(OwnBrokers.KAFKA) || location.equals(OwnBrokers.DURABLE_KAFKA);
+        if (!isKafka && Build.find(location, err) instanceof TailraceNode node) {
+            return node;
+        }
+        throw new IllegalArgumentException(location + " is Apache Kafka, which has no gateway");
     }
 
     TailraceNode unsynced() {

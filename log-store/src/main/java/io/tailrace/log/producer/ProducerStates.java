@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.producer;
 
-import io.tailrace.protocol.record.BatchVerdict;
-import io.tailrace.protocol.record.BatchChecks;
-import java.nio.ByteBuffer;
 import io.tailrace.log.AppendOrigin;
+import io.tailrace.protocol.record.BatchChecks;
+import io.tailrace.protocol.record.BatchVerdict;
 import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

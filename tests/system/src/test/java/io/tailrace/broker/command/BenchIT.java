@@ -71,6 +71,23 @@ class BenchIT {
     }
 
     @Test
+    void gatewayBenchRunsAllWorkloadsForBrowsersAndLeavesNothingBehind() throws Exception {
+        String options = "gateway --peer none --cores all --clients 20 --warm 0 --rounds 1 --seconds 0.2 --dir";
+        String[] words = Stream.concat(Stream.of(options.split(" ")), Stream.of(dir.toString()))
+                .toArray(String[]::new);
+
+        assertThat(bench(words))
+                .startsWith("0: ")
+                .containsPattern("`idle.memory`, MiB \\| [1-9]")
+                .containsPattern("`broadcast.rate`, deliveries/s \\| [0-9]")
+                .containsPattern("`keyed.p50`, ms \\| [0-9]")
+                .contains("| | Tailrace | Tailrace with keyPartitions | ratio |")
+                .containsPattern("`storm.first.all_live`, ms( \\| [0-9,.]+){3}")
+                .containsPattern("`storm.later.memory`, MiB( \\| [0-9,.]+){3}");
+        assertThat(dir).isEmptyDirectory();
+    }
+
+    @Test
     void explainsAnInvalidOption() throws Exception {
         assertThat(bench("--peer", "nowhere.jar")).startsWith("2: ").contains("there is no", "nowhere.jar");
         assertThat(bench("--only", "nothing")).startsWith("2: ").contains("no workload 'nothing'; there are start,");

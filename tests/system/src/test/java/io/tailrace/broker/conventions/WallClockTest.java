@@ -29,7 +29,7 @@ final class WallClockTest {
             "puts a timestamp on a record, an event or a report",
             """
             AuditEvent.java AuditLog.java Audience.java BenchCommand.java BrokerLock.java DebugBundle.java
-            HealthMonitor.java StatusCommand.java InMemoryBroker.java
+            HealthMonitor.java PeerBench.java StatusCommand.java InMemoryBroker.java
             InMemoryRegistry.java JsonRecords.java LagSampler.java MarkerWriter.java MemoryPartition.java
             NodeHistory.java NodeMetadata.java Produce.java Producer.java Publisher.java S3Store.java SchemaWriter.java
             SocketPresence.java TopicDescriber.java Traffic.java WriteTxnMarkersApi.java Import.java import.js""",
@@ -43,7 +43,7 @@ final class WallClockTest {
             "issues or checks a token or certificate, whose validity is a date",
             """
             Broker.java CreateDelegationTokenApi.java DescribeDelegationTokenApi.java EventStream.java ExpireDelegationTokenApi.java
-            HttpAuthenticator.java RenewDelegationTokenApi.java Revocations.java SaslAuthenticator.java ServerFrames.java
+            HttpAuthenticator.java Jwt.java RenewDelegationTokenApi.java Revocations.java SaslAuthenticator.java ServerFrames.java
             StoreAddress.java TlsConfig.java TokensResource.java Visitor.java WebSocketSession.java client.js""",
             "stores a time, or compares with a stored one",
             """

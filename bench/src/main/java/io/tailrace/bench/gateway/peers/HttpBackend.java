@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.bench.gateway.peers;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.bench.local.LocalServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+
+/**
+ * The HTTP client of an application's backend. It blocks on a kept connection, without the changes of thread that an
+ * asynchronous client would add to each latency.
+ *
+ * @param header the name of the header that carries the credential
+ */
+record HttpBackend(int port, String header, String credential) {
+
+    private static final int TIMEOUT_MS = 60_000;
+
+    String get(String path) throws IOException {
+        return response(open(path));
+    }
+
+    String post(String path, String json) throws IOException {
+        HttpURLConnection request = open(path);
+        request.setRequestProperty(header, credential);
+        request.setRequestProperty("Content-Type", "application/json");
+        request.setDoOutput(true);
+        try (OutputStream body = request.getOutputStream()) {
+            body.write(json.getBytes(UTF_8));
+        }
+        return response(request);
+    }
+
+    private HttpURLConnection open(String path) throws IOException {
+        URI uri = URI.create("http://" + LocalServer.HOST + ":" + port + path);
+        HttpURLConnection request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+        request.setReadTimeout(TIMEOUT_MS);
+        return request;
+    }
+
+    /** Returns the body. Throws if the request has failed, or one message of its batch. */
+    private static String response(HttpURLConnection request) throws IOException {
+        int status = request.getResponseCode();
+        boolean isOk = status == HttpURLConnection.HTTP_OK;
+        try (InputStream in = isOk ? request.getInputStream() : request.getErrorStream()) {
+            String body = in == null ? "" : new String(in.readAllBytes(), UTF_8);
+            if (!isOk || body.contains("\"error\"")) {
+                throw new IOException(request.getURL().getPath() + " returned " + status + " " + body);
+            }
+            return body;
+        }
+    }
+}

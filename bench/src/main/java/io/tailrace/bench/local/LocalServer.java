@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.bench.local;
+
+import io.tailrace.bench.Cleanup;
+import io.tailrace.bench.ProcessStats;
+import io.tailrace.bench.StartedBroker;
+import io.tailrace.bench.Target;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * One process of any server, with an empty folder and free ports on loopback. When this object is closed or the bench
+ * exits, the process is killed and its files are deleted.
+ */
+public final class LocalServer implements AutoCloseable {
+
+    public static final String HOST = Layout.HOST;
+
+    private static final long START_TIMEOUT_S = 180;
+
+    /** The folder for the data of all servers, and their cores. */
+    public record Place(Path parent, CoreSplit cores) {
+
+        /** Moves this process to the cores of the load, and returns the test conditions by their heading. */
+        public Map<String, String> enter() throws IOException, InterruptedException {
+            Map<String, String> facts = new LinkedHashMap<>();
+            facts.put("machine", MachineFacts.machine());
+            facts.put("cores", cores.description());
+            try (LocalServer unstarted = new LocalServer(this)) {
+                facts.put("disk", MachineFacts.disk(unstarted.folder));
+            }
+            cores.pinLoad();
+            return facts;
+        }
+    }
+
+    private final CoreSplit cores;
+    private final Layout layout;
+    private final Path folder;
+    private final Cleanup cleanup = new Cleanup();
+    private final Thread atExit = new Thread(this::remove, "bench-cleaner");
+    private long pid;
+
+    /** Creates the folder and picks the ports. It starts nothing. */
+    public LocalServer(Place place) throws IOException {
+        cores = place.cores();
+        layout = Layout.find(1, HOST, false, new HashSet<>());
+        folder = Files.createTempDirectory(place.parent().toAbsolutePath(), "tailrace-bench-");
+        cleanup.add(() -> OwnBrokers.deleteFolder(folder));
+        Runtime.getRuntime().addShutdownHook(atExit);
+    }
+
+    /** Returns the working directory of the process. */
+    public Path folder() {
+        return folder;
+    }
+
+    /** Returns the port for the server's own protocol, on which a Tailrace node has its Kafka listener. */
+    public int nativePort() {
+        return layout.firstPorts().getFirst();
+    }
+
+    /** Returns the port for HTTP and WebSockets. */
+    public int httpPort() {
+        return nativePort() + 1;
+    }
+
+    /** Starts a program, which may not be ready on return. */
+    public void start(String... command) throws IOException {
+        launch(StartScript.of(
+                folder,
+                "",
+                Stream.concat(cores.prefix().stream(), Stream.of(command)).toList()));
+    }
+
+    /** Starts a Tailrace node, which may not be ready on return, and returns it as a target for Kafka's clients. */
+    public Target start(TailraceNode build, Map<String, String> settings) throws IOException {
+        Map<String, String> all = new LinkedHashMap<>(settings);
+        all.put("http.host", HOST);
+        all.put("http.port", Integer.toString(httpPort()));
+        return launch(build.prepare(folder, layout, 1, all, cores));
+    }
+
+    private Target launch(String script) throws IOException {
+        Target target = new Target("the server", layout.bootstrap(), List.of(), Optional.of(script));
+        // After Ctrl-C, the hook waits for this lock, so that it does not miss the process.
+        synchronized (cleanup) {
+            if (cleanup.isClosed()) {
+                throw new IOException("the bench was interrupted");
+            }
+            StartedBroker started = StartedBroker.start(target, false);
+            cleanup.add(started::kill);
+            pid = started.pid();
+        }
+        return target;
+    }
+
+    /** Repeats a request to the starting server while it throws an {@link IOException}, and returns its result. */
+    public <T> T await(Callable<T> request) throws Exception {
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_TIMEOUT_S);
+        while (true) {
+            try {
+                return request.call();
+            } catch (IOException notYet) {
+                if (!isAlive() || System.nanoTime() > deadlineNs) {
+                    throw new IOException("the server did not start (" + notYet.getMessage() + "): " + log(), notYet);
+                }
+                Thread.sleep(50);
+            }
+        }
+    }
+
+    public boolean isAlive() {
+        return ProcessHandle.of(pid).isPresent();
+    }
+
+    /** Returns the last lines of the process's output. */
+    public String log() throws IOException {
+        return OwnBrokers.lastLines(folder);
+    }
+
+    public ProcessStats stats() {
+        return ProcessStats.read(pid);
+    }
+
+    @Override
+    public void close() {
+        remove();
+        try {
+            Runtime.getRuntime().removeShutdownHook(atExit);
+        } catch (IllegalStateException exiting) {
+            // The hook runs anyway, and finds nothing left to remove.
+        }
+    }
+
+    private void remove() {
+        try {
+            cleanup.close();
+        } catch (IOException left) {
+            throw new UncheckedIOException(left.getMessage() + "; some files may be left in " + folder, left);
+        }
+    }
+}
