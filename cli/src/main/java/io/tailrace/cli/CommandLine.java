@@ -250,6 +250,8 @@ public record CommandLine(
         CommandSpec spec = specs.stream()
                 .filter(one -> one.second().equals(second))
                 .findFirst()
+                // A command such as "debug" has only subcommands.
+                .or(() -> second.isEmpty() ? Optional.of(specs.getFirst()) : Optional.empty())
                 .orElseThrow(() -> new MisuseException("there is no command " + String.join(" ", about)
                         + DidYouMean.question(
                                 second, specs.stream().map(CommandSpec::second).toList())));
