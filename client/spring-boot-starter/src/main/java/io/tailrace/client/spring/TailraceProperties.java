@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
@@ -46,43 +45,6 @@ public record TailraceProperties(
         @DefaultValue Ssl ssl,
         @DefaultValue Sasl sasl,
         @Nullable Duration linger) {
-
-    @ConstructorBinding
-    public TailraceProperties {}
-
-    /** Creates properties without a linger. */
-    public TailraceProperties(
-            List<String> bootstrapServers,
-            @Nullable String clientId,
-            @Nullable Duration requestTimeout,
-            @Nullable Duration deliveryTimeout,
-            @Nullable Compression compression,
-            @Nullable DataSize maxBatchSize,
-            @Nullable DataSize maxPendingSize,
-            @Nullable DataSize maxFetchSize,
-            boolean autoCreateTopics,
-            @Nullable String rack,
-            boolean autoStartup,
-            Duration shutdownTimeout,
-            Ssl ssl,
-            Sasl sasl) {
-        this(
-                bootstrapServers,
-                clientId,
-                requestTimeout,
-                deliveryTimeout,
-                compression,
-                maxBatchSize,
-                maxPendingSize,
-                maxFetchSize,
-                autoCreateTopics,
-                rack,
-                autoStartup,
-                shutdownTimeout,
-                ssl,
-                sasl,
-                null);
-    }
 
     /**
      * The properties {@code tailrace.ssl.*}.
