@@ -15,7 +15,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class CommandLineTest {
 
     static Stream<String> commands() {
-        return CommandLine.all().stream().map(spec -> spec.name().split(" ", 2)[0]).distinct();
+        return CommandLine.all().stream()
+                .map(spec -> spec.name().split(" ", 2)[0])
+                .distinct();
     }
 
     @ParameterizedTest
