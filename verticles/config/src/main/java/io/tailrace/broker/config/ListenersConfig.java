@@ -34,8 +34,8 @@ public record ListenersConfig(
             "advertised.listeners",
             "",
             ADDRESSES,
-            "Addresses that the node advertises to clients. A listener that is missing here advertises the address that the"
-                    + " client connected to. An empty host stands for the machine's name.");
+            "Addresses that the node advertises to clients. For a listener that is missing here, a node of a cluster advertises the listener's host,"
+                    + " and a single node the address that the client connected to. An empty host stands for the machine's name.");
     static final Key<List<String>> PROTOCOLS = Key.list(
             "listener.security.protocol.map",
             "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
