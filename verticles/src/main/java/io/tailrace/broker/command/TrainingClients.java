@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -21,7 +20,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * The clients of {@link WarmUpCommand}. They create topics, produce and fetch. To cover the common paths, they use both
- * acks=1 and acks=all, and both synced and unsynced topics.
+ * acks=1 and acks=all, and both synced and unsynced topics. {@link TrainingBrowsers} then use the gateway.
  *
  * <p>They run in another process, because a node keeps its whole class archive in memory and never uses their classes.
  */
@@ -40,7 +39,8 @@ final class TrainingClients {
     private TrainingClients() {}
 
     /** Runs the clients against the given nodes, and returns when they have finished. */
-    static void runInOwnProcess(String bootstrap, int replicas) throws IOException, InterruptedException {
+    static void runInOwnProcess(String bootstrap, int replicas, String gateway)
+            throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
@@ -49,7 +49,8 @@ final class TrainingClients {
                         System.getProperty("java.class.path"),
                         TrainingClients.class.getName(),
                         bootstrap,
-                        Integer.toString(replicas))
+                        Integer.toString(replicas),
+                        gateway)
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
         // These may name an agent, whose port is taken.
@@ -67,8 +68,8 @@ final class TrainingClients {
         }
     }
 
-    /** Takes the bootstrap servers and the replication factor. */
-    public static void main(String[] args) throws ExecutionException, InterruptedException {
+    /** Takes the bootstrap servers, the replication factor, and the address of a gateway. */
+    public static void main(String[] args) throws Exception {
         // The launcher kills an interrupted training run, and the clients would then wait for its nodes forever.
         var unused = ProcessHandle.current().parent().orElseThrow().onExit().thenRun(() -> Runtime.getRuntime()
                 .halt(1));
@@ -88,6 +89,7 @@ final class TrainingClients {
             }
             consume(bootstrap, topic);
         }
+        TrainingBrowsers.run(args[2], "synced");
     }
 
     private static void produce(String bootstrap, String topic, String acks) {

@@ -149,7 +149,8 @@ final class WarmUpCommand {
                 .map(broker -> "localhost:" + port(broker, "PLAINTEXT"))
                 .collect(Collectors.joining(","));
         try {
-            TrainingClients.runInOwnProcess(bootstrap, brokers.size());
+            TrainingClients.runInOwnProcess(
+                    bootstrap, brokers.size(), "localhost:" + port(brokers.getFirst(), Broker.HTTP));
         } finally {
             for (Broker broker : brokers) {
                 broker.stop().toCompletionStage().toCompletableFuture().get();
