@@ -80,6 +80,8 @@ public final class RatisMetadataLog implements MetadataLog {
     /** A member counts as alive if it responded within this time, which spans a few heartbeats. */
     private static final long ALIVE_MS = 3_000;
 
+    private record Voters(RaftConfiguration configuration, List<Integer> ids) {}
+
     private final QuorumConfig config;
     private final PeerTransport transport;
     private final ClientId client = ClientId.randomId();
@@ -91,6 +93,9 @@ public final class RatisMetadataLog implements MetadataLog {
     private final RaftGroupId groupId;
     private volatile @Nullable RaftServer server;
     private volatile @Nullable QuorumStateMachine machine;
+
+    /** The voters of the last configuration that was asked for. Each round of pings needs them. */
+    private volatile @Nullable Voters knownVoters;
 
     /** The last term in which this node, as leader, admitted an observer. */
     private volatile long observerLetInAtTerm = -1;
@@ -275,11 +280,23 @@ public final class RatisMetadataLog implements MetadataLog {
 
     @Override
     public List<Integer> voterIds() {
-        return division().stream()
-                .flatMap(it -> it.getRaftConf().getCurrentPeers().stream())
-                .map(peer -> QuorumConfig.Voter.nodeIdOf(peer.getId().toString()))
-                .sorted()
-                .toList();
+        RaftConfiguration current =
+                division().map(RaftServer.Division::getRaftConf).orElse(null);
+        if (current == null) {
+            return List.of();
+        }
+        Voters known = knownVoters;
+        if (known == null || !known.configuration().equals(current)) {
+            known = new Voters(
+                    current,
+                    current.getCurrentPeers().stream()
+                            .map(peer ->
+                                    QuorumConfig.Voter.nodeIdOf(peer.getId().toString()))
+                            .sorted()
+                            .toList());
+            knownVoters = known;
+        }
+        return known.ids();
     }
 
     private Optional<RaftServer.Division> division() {

@@ -7,12 +7,14 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.ReplicationThrottle;
 import io.tailrace.cluster.replication.TokenBucket;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Limits the rate at which this node copies replicas that are not in sync. Replicas that move here are limited by
@@ -130,10 +132,12 @@ final class ReplicaCopyThrottle {
      * @param positions the partitions of the fetch request, which say whether a log is being recopied after corruption
      */
     synchronized void passed(List<FollowerTurn.Position> positions, List<FollowerTurn.Answer> answers, long nowMs) {
-        Set<PartitionKey> copiedAnew = positions.stream()
-                .filter(FollowerTurn.Position::recopying)
-                .map(FollowerTurn.Position::partition)
-                .collect(Collectors.toSet());
+        Set<PartitionKey> copiedAnew = new HashSet<>();
+        for (FollowerTurn.Position position : positions) {
+            if (position.recopying()) {
+                copiedAnew.add(position.partition());
+            }
+        }
         long recopied = 0;
         long throttled = 0;
         long moved = 0;
@@ -153,14 +157,12 @@ final class ReplicaCopyThrottle {
      * yet. Always returns false if such moves have no rate limit.
      */
     boolean isMoving(PartitionKey partition) {
-        return limitsMoves
-                && image.topic(partition.topicId())
-                        .filter(topic ->
-                                partition.partition() < topic.partitions().size())
-                        .map(topic -> topic.partitions().get(partition.partition()))
-                        .filter(it -> it.addingReplicas().contains(nodeId)
-                                && !it.isr().contains(nodeId))
-                        .isPresent();
+        TopicImage topic = limitsMoves ? image.topic(partition.topicId()).orElse(null) : null;
+        if (topic == null || partition.partition() >= topic.partitions().size()) {
+            return false;
+        }
+        PartitionImage state = topic.partitions().get(partition.partition());
+        return state.addingReplicas().contains(nodeId) && !state.isr().contains(nodeId);
     }
 
     private boolean isThrottled(PartitionKey partition) {
