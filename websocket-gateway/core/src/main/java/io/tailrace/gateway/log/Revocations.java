@@ -25,7 +25,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -75,7 +74,6 @@ public final class Revocations {
     private final Function<ApiMessage, Future<ApiMessage>> admin;
     private final Map<User, Long> revokedAtMs = new ConcurrentHashMap<>();
     private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
-    private final AtomicLong version = new AtomicLong();
     private final AtomicBoolean isFollowing = new AtomicBoolean();
     private volatile boolean isLoaded;
     private volatile boolean closed;
@@ -113,19 +111,6 @@ public final class Revocations {
         return revokedAt != null && token.isEndedBy(revokedAt);
     }
 
-    /**
-     * Returns a number that grows after each revocation. A token that {@link #isRevoked} has accepted stays accepted
-     * while the number that was read before that call is current.
-     */
-    public long version() {
-        return version.get();
-    }
-
-    private void add(User user, long atMs) {
-        revokedAtMs.merge(user, atMs, Math::max);
-        version.incrementAndGet();
-    }
-
     /** Returns a new token with the latest revocation of its holder, so that exactly the later ones end it. */
     public Token stamp(Token token) {
         return isLoaded
@@ -158,7 +143,7 @@ public final class Revocations {
                 .toBuffer()
                 .getBytes();
         return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).map(durable -> {
-            add(user, atMs);
+            revokedAtMs.merge(user, atMs, Math::max);
             listeners.forEach(Runnable::run);
             return durable;
         });
@@ -303,7 +288,8 @@ public final class Revocations {
     private void apply(Record record) {
         try {
             JsonObject json = new JsonObject(UTF_8.decode(record.value()).toString());
-            add(new User(json.getString("issuer"), json.getString("name")), json.getLong("at"));
+            revokedAtMs.merge(
+                    new User(json.getString("issuer"), json.getString("name")), json.getLong("at"), Math::max);
         } catch (RuntimeException garbled) {
             LOG.warn(
                     "skipped a record that is no revocation; topic={} offset={}",

@@ -9,7 +9,6 @@ import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.OriginPolicy;
-import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.subscription.EndUsers;
 import io.tailrace.gateway.wire.BadFrameException;
@@ -235,11 +234,6 @@ public final class HttpAuthenticator {
         }
         Token token = visitor.token().orElse(null);
         return token != null && users.revocations().isRevoked(token) ? REVOKED : null;
-    }
-
-    /** Returns {@link Revocations#version}. Until it changes, a login that lasts can end only by its expiry. */
-    public long revocationsVersion() {
-        return users.revocations().version();
     }
 
     /** Returns true while the login of a request lasts. Otherwise it rejects the request. */

@@ -66,14 +66,6 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     private Visitor visitor;
 
-    /**
-     * The visitor's expiry, or 0 if its login has yet to be confirmed, and the version of the revocations at that
-     * confirmation. With these, a delivery need not load the token, which is rarely in the CPU's cache.
-     */
-    private long confirmedUntilMs;
-
-    private long confirmedVersion;
-
     /** Whether the client has yet to authenticate. */
     private boolean unknown;
 
@@ -367,7 +359,6 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
                 return false;
             }
             visitor = bearer.result().named(visitor.name());
-            confirmedUntilMs = 0;
             unknown = false;
             if (subscriptions != null) {
                 subscriptions.recheck(visitor);
@@ -387,17 +378,9 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     /** Returns true while the login lasts. Otherwise it closes the connection. */
     private boolean confirmLogin() {
-        long version = shared.authenticator().revocationsVersion();
-        boolean isConfirmed = version == confirmedVersion
-                && (confirmedUntilMs == Visitor.FOREVER || System.currentTimeMillis() < confirmedUntilMs);
-        if (!isConfirmed && !isTurnedAway) {
-            String reason = shared.authenticator().whyLoggedOut(visitor);
-            if (reason == null) {
-                confirmedVersion = version;
-                confirmedUntilMs = visitor.untilMs();
-            } else {
-                turnAway(reason);
-            }
+        String reason = isTurnedAway ? null : shared.authenticator().whyLoggedOut(visitor);
+        if (reason != null) {
+            turnAway(reason);
         }
         return !isTurnedAway;
     }
