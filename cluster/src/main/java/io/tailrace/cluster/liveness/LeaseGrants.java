@@ -29,7 +29,7 @@ public final class LeaseGrants {
     /** The timeout grows by this multiple of the longest recent delay. */
     private static final int DELAY_FACTOR = 4;
 
-    /** Each ping shrinks the remembered delay by this factor, which halves it in 17 s. */
+    /** Each round shrinks the remembered delay by this factor, which halves it in 17 s. */
     private static final double DECAY = 0.99;
 
     /** A process that has just started pauses while it loads and compiles its code. */
@@ -61,11 +61,12 @@ public final class LeaseGrants {
     public long grant(Ping ping, long nowMs) {
         Grant grant = grants.computeIfAbsent(ping.nodeId(), first -> new Grant(nowMs));
         long gapMs = nowMs - grant.heardMs;
-        grant.delayMs *= DECAY;
+        int rounds = ping.followsSkip() ? 2 : 1;
+        grant.delayMs *= Math.pow(DECAY, rounds);
         if (ping.brokerEpoch() != grant.brokerEpoch) {
             grant.delayMs = INITIAL_DELAY_MS;
         } else if (gapMs < maxTimeoutMs) { // a longer gap was an outage, and says nothing about usual delays
-            grant.delayMs = Math.max(grant.delayMs, (double) (gapMs - Ping.INTERVAL_MS - TOLERATED_DELAY_MS));
+            grant.delayMs = Math.max(grant.delayMs, (double) (gapMs - rounds * Ping.INTERVAL_MS - TOLERATED_DELAY_MS));
         }
         long timeoutMs = Math.min(maxTimeoutMs, minTimeoutMs + (long) (DELAY_FACTOR * grant.delayMs));
         grant.brokerEpoch = ping.brokerEpoch();

@@ -101,6 +101,17 @@ public final class LeaseHolder {
                 && voters.values().stream().anyMatch(it -> nowMs < it.grantedUntilMs && !supports(it, heartbeat));
     }
 
+    /** Returns true if each of these voters has a grant that counts. */
+    public boolean isGrantedByAll(List<Integer> voterIds, long nowMs) {
+        for (int id : voterIds) {
+            Voter voter = voters.get(id);
+            if (voter == null || nowMs >= voter.validUntilMs || !supports(voter, heartbeat)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Gives up the lease. Responses to earlier requests cannot restore it. */
     public void withdraw(long nowMs) {
         withdrawnMs = nowMs;

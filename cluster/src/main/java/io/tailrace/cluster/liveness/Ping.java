@@ -9,10 +9,11 @@ import java.util.Map;
  *
  * @param brokerEpoch the sender's broker epoch, or -1 before its registration
  * @param withdraws true if the sender has given up its lease, and wants to be replaced at once
+ * @param followsSkip true if the sender has left the receiver out of its previous round, as its {@link PingSchedule} allows
  */
-public record Ping(int nodeId, long brokerEpoch, boolean withdraws) {
+public record Ping(int nodeId, long brokerEpoch, boolean withdraws, boolean followsSkip) {
 
-    /** The interval of pings to a voter. */
+    /** The interval between two rounds of pings. */
     public static final long INTERVAL_MS = 250;
 
     /**

@@ -15,8 +15,12 @@ import java.util.function.IntPredicate;
 /**
  * Chooses the nodes to ping, and tracks those that do not respond.
  *
- * <p>Voters get a ping in every round, because they grant the lease. Other nodes get one in every fourth round, which
- * only tests the link, and so do voters that have stopped responding. A fenced node gets none until it sends its own.
+ * <p>Each round renews the lease, so it pings enough voters for a majority. While all is well, it pings no more than
+ * those, and the voters take turns. Each then misses at most every second round, which its grant outlasts. Otherwise
+ * every round pings all voters.
+ *
+ * <p>Other nodes get a ping in every fourth round, which only tests the link, and so do voters that have stopped
+ * responding. A fenced node gets none until it sends its own.
  *
  * <p>All times come from a {@link RunningClock}.
  */
@@ -26,10 +30,16 @@ public final class PingSchedule {
 
     private record Unanswered(long brokerEpoch, long sinceMs) {}
 
+    /** A node to ping, and the value of {@link Ping#followsSkip} for it. */
+    public record Target(int nodeId, boolean followsSkip) {}
+
     private final int nodeId;
     private final long timeoutMs;
     private final Map<Integer, Unanswered> unanswered = new TreeMap<>();
     private long round;
+
+    /** The voters that the last round has left out. */
+    private List<Integer> skipped = List.of();
 
     /** @param timeoutMs a node is unreachable if it has not responded for this long */
     public PingSchedule(int nodeId, long timeoutMs) {
@@ -40,15 +50,20 @@ public final class PingSchedule {
     /**
      * Begins a round, and returns the other nodes to ping in it.
      *
+     * @param isGrantedByAll true if this node holds its lease from every voter
      * @param isHeard tests whether a node has recently sent a ping to this one
      */
-    public List<Integer> nextRound(ClusterImage image, List<Integer> voters, IntPredicate isHeard, long nowMs) {
+    public List<Target> nextRound(
+            ClusterImage image, List<Integer> voters, boolean isGrantedByAll, IntPredicate isHeard, long nowMs) {
         boolean isSlowRound = round++ % SLOW_ROUNDS == 0;
         Set<Integer> nodes = new TreeSet<>(image.brokers().keySet());
         nodes.addAll(voters);
         nodes.remove(nodeId);
         unanswered.keySet().retainAll(nodes);
-        List<Integer> targets = new ArrayList<>();
+        List<Integer> skippedBefore = skipped;
+        skipped = isGrantedByAll && unanswered.isEmpty() ? spareVoters(voters) : List.of();
+        nodes.removeAll(skipped);
+        List<Target> targets = new ArrayList<>();
         for (int node : nodes) {
             BrokerImage broker = image.brokers().get(node);
             long epoch = broker == null ? -1 : broker.epoch();
@@ -58,10 +73,21 @@ public final class PingSchedule {
             } else if (isSlowRound || (voters.contains(node) && (isRunning || !unanswered.containsKey(node)))) {
                 unanswered.merge(
                         node, new Unanswered(epoch, nowMs), (old, now) -> old.brokerEpoch == epoch ? old : now);
-                targets.add(node);
+                targets.add(new Target(node, skippedBefore.contains(node)));
             }
         }
         return targets;
+    }
+
+    /** Returns as many other voters as a majority can do without. The last round has pinged each of them. */
+    private List<Integer> spareVoters(List<Integer> voters) {
+        List<Integer> spare = new ArrayList<>();
+        for (int voter : voters) {
+            if (spare.size() < (voters.size() - 1) / 2 && voter != nodeId && !skipped.contains(voter)) {
+                spare.add(voter);
+            }
+        }
+        return spare;
     }
 
     public void answered(int node) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class LeaseGrantsTest {
 
-    private static final Ping PING = new Ping(2, 20, false);
+    private static final Ping PING = new Ping(2, 20, false, false);
     private static final IntToLongFunction NO_MEMBER = node -> Long.MAX_VALUE;
 
     private final LeaseGrants grants = new LeaseGrants(1_000, 3_000);
@@ -21,6 +21,16 @@ class LeaseGrantsTest {
 
         assertThat(grants.missing(nowMs + leaseMs, NO_MEMBER)).isEmpty();
         assertThat(grants.missing(nowMs + 1_000, NO_MEMBER)).isEqualTo(Map.of(2, 20L));
+    }
+
+    @Test
+    void aPingAfterASkippedRoundIsNotLate() {
+        while (nowMs < 180_000) {
+            nowMs += 2 * Ping.INTERVAL_MS;
+            grants.grant(new Ping(2, 20, false, true), nowMs);
+        }
+
+        assertThat(grants.missing(nowMs + 1_000, NO_MEMBER)).containsKey(2);
     }
 
     @Test
@@ -63,7 +73,7 @@ class LeaseGrantsTest {
     void reportsAWithdrawnNodeAtOnce() {
         pingFor(1_000);
 
-        assertThat(grants.grant(new Ping(2, 20, true), nowMs)).isZero();
+        assertThat(grants.grant(new Ping(2, 20, true, false), nowMs)).isZero();
         assertThat(grants.missing(nowMs, node -> 0)).containsKey(2);
     }
 

@@ -154,7 +154,7 @@ public final class FailureDetector implements Lease {
         if (timerId == null && !isStopped && !isAlone()) {
             heldMs = SteadyClock.nowMs();
             timerId = Metronome.setPeriodic(vertx, Ping.INTERVAL_MS, this::tick);
-            pingAll();
+            pingRound();
         }
     }
 
@@ -311,7 +311,7 @@ public final class FailureDetector implements Lease {
         holder.accepted(accepted);
         expiresMs = holder.expiresMs(voters);
         if (timerId != null && (isNewTerm || (!wasHeld && roundsWithoutLease < LOST_ROUNDS))) {
-            pingAll();
+            pingRound();
         }
     }
 
@@ -342,7 +342,7 @@ public final class FailureDetector implements Lease {
         grants.retain(images.image().brokers().keySet(), runningMs);
         checkDisks(nowMs, runningMs);
         checkLease();
-        pingAll();
+        pingRound();
         // The term is 0 beside an earlier release, which answers no pings.
         expectsAnswers = holder.heartbeat().term() > 0;
         List<Integer> silent = schedule.unreachable(runningMs);
@@ -402,18 +402,21 @@ public final class FailureDetector implements Lease {
         }
     }
 
-    private void pingAll() {
+    private void pingRound() {
         long sentMs = SteadyClock.nowMs();
         long runningMs = clock.at(sentMs);
         voters = log.voterIds();
-        Ping ping = new Ping(nodeId, heartbeat == null ? -1 : heartbeat.brokerEpoch(), isWithdrawn);
+        long brokerEpoch = heartbeat == null ? -1 : heartbeat.brokerEpoch();
         LeaseHolder.Accepted before = holder.heartbeat();
-        for (int node : schedule.nextRound(images.image(), voters, it -> grants.hears(it, runningMs), runningMs)) {
+        boolean isGrantedByAll = holder.isGrantedByAll(voters, sentMs);
+        for (PingSchedule.Target target : schedule.nextRound(
+                images.image(), voters, isGrantedByAll, it -> grants.hears(it, runningMs), runningMs)) {
+            Ping ping = new Ping(nodeId, brokerEpoch, isWithdrawn, target.followsSkip());
             // A failed ping needs no handling: the lease expires, and the schedule counts the node as unreachable.
-            channel.askEvenIfFenced(node, ping, LeaseGrants.MAX_LEASE_MS)
-                    .onSuccess(reply -> answered(node, sentMs, before, reply));
+            channel.askEvenIfFenced(target.nodeId(), ping, LeaseGrants.MAX_LEASE_MS)
+                    .onSuccess(reply -> answered(target.nodeId(), sentMs, before, reply));
         }
-        answered(nodeId, sentMs, before, answer(ping));
+        answered(nodeId, sentMs, before, answer(new Ping(nodeId, brokerEpoch, isWithdrawn, false)));
     }
 
     private void answered(int node, long sentMs, LeaseHolder.Accepted before, Ping.Reply reply) {
