@@ -139,12 +139,15 @@ public final class ProducerStates {
         }
         RecordBatchView batch = new RecordBatchView().at(records, records.position());
         ProducerState known = producers.get(batch.producerId());
-        int slot = known == null ? -1 : known.find(batch.producerEpoch(), batch.baseSequence(), batch.lastSequence());
+        if (known == null) {
+            return null;
+        }
+        int slot = known.find(batch.producerEpoch(), batch.baseSequence(), batch.lastSequence());
         boolean isRetry = slot >= 0
                 && batch.sizeInBytes() == records.remaining()
                 && !batch.isControl()
                 && BatchChecks.produced(batch) == BatchVerdict.VALID;
-        return known != null && isRetry ? known.duplicate(slot) : null;
+        return isRetry ? known.duplicate(slot) : null;
     }
 
     /**
