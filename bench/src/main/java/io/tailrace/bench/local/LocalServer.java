@@ -75,7 +75,7 @@ public final class LocalServer implements AutoCloseable {
         return nativePort() + 1;
     }
 
-    /** Starts a program, which may not be ready on return. */
+    /** Starts a program without waiting until it is ready. */
     public void start(String... command) throws IOException {
         launch(StartScript.of(
                 folder,
@@ -83,7 +83,7 @@ public final class LocalServer implements AutoCloseable {
                 Stream.concat(cores.prefix().stream(), Stream.of(command)).toList()));
     }
 
-    /** Starts a Tailrace node, which may not be ready on return, and returns it as a target for Kafka's clients. */
+    /** Starts a Tailrace node without waiting until it is ready. Returns the target to which Kafka clients connect. */
     public Target start(TailraceNode build, Map<String, String> settings) throws IOException {
         Map<String, String> all = new LinkedHashMap<>(settings);
         all.put("http.host", HOST);

@@ -79,7 +79,7 @@ public final class PingSchedule {
         return targets;
     }
 
-    /** Returns as many other voters as a majority can do without. The last round has pinged each of them. */
+    /** Returns the voters that this round may skip and still reach a majority. No voter is skipped twice in a row. */
     private List<Integer> spareVoters(List<Integer> voters) {
         List<Integer> spare = new ArrayList<>();
         for (int voter : voters) {

@@ -43,7 +43,7 @@ record HttpBackend(int port, String header, String credential) {
         return request;
     }
 
-    /** Returns the body. Throws if the request has failed, or one message of its batch. */
+    /** Returns the response body. Throws if the request failed, or if the server rejected any message of the batch. */
     private static String response(HttpURLConnection request) throws IOException {
         int status = request.getResponseCode();
         boolean isOk = status == HttpURLConnection.HTTP_OK;

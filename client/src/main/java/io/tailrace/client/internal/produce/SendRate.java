@@ -13,7 +13,7 @@ final class SendRate {
     /** How long a batch lingers, including {@link #PROBE_MS}. It equals the default of Kafka's {@code linger.ms}. */
     static final long WAIT_MS = 5;
 
-    /** The last part of a linger. If no record arrives in it, the senders are probably waiting for results. */
+    /** The last millisecond of the wait. If no record arrives in it, the senders are probably awaiting acknowledgements. */
     static final long PROBE_MS = 1;
 
     /** The time over which records and requests are counted. */
