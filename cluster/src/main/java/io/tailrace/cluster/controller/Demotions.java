@@ -109,7 +109,9 @@ final class Demotions {
                 && !isSlow(node, nodes, HYSTERESIS)
                 && nodes.stream().noneMatch(it -> isUnreachable(node, it));
         if (!isAllowed || !nodes.contains(node) || hasLasted(isHealthy ? node : NO_NODE, nowMs)) {
-            candidate = NO_NODE;
+            // If the node is still slow, as after a hang of its disk, it gets no second period in the ISRs.
+            candidate = node;
+            sinceMs = nowMs - PERIOD_MS;
             draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(Demotion.KEY))));
         } else if (sessions.hasApplied(node, demotedVersion)) {
             moves.demote(node, draft); // at each check, because new topics and elections may give it roles

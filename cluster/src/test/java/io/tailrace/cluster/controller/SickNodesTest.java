@@ -127,6 +127,20 @@ class SickNodesTest {
     }
 
     @Test
+    void demotesASlowNodeAgainAtOnceAfterItsDiskHasHung() {
+        health.put(3, SLOW);
+        pass(A_WHILE_MS);
+        withdrawn.add(3);
+        pass(2_000);
+        assertThat(harness.broker(3).fenced()).isTrue();
+
+        withdrawn.clear();
+        pass(2_000);
+
+        assertThat(demotion(3)).contains(Demotion.SLOW_DISK);
+    }
+
+    @Test
     void movesALeadershipOnlyAfterTheNodeHasSeenItsDemotion() {
         harness.place(1, 3, 2, 1);
         health.putAll(Map.of(2, new NodeHealth(2, List.of(3)), 3, new NodeHealth(2, List.of(2))));
