@@ -225,13 +225,17 @@ public final class SyncTicket {
 
     /** Like {@link #sync()}, but uses {@code spread} to sync files in parallel. */
     public void sync(Spread spread) {
-        run(works.stream().map(work -> new Step(work.directory, work.work)).toList(), spread);
+        List<Step> tasks = new ArrayList<>();
+        for (Work work : works) {
+            tasks.add(new Step(work.directory, work.work));
+        }
+        run(tasks, spread);
         syncFiles(spread);
-        run(
-                writes.stream()
-                        .map(write -> new Step(write.directory, () -> writeUnlessGone(write)))
-                        .toList(),
-                spread);
+        List<Step> smallFiles = new ArrayList<>();
+        for (Write write : writes) {
+            smallFiles.add(new Step(write.directory, () -> writeUnlessGone(write)));
+        }
+        run(smallFiles, spread);
         List<Step> names = new ArrayList<>();
         directories.forEach((directory, paths) ->
                 paths.forEach(path -> names.add(new Step(directory, () -> syncUnlessGone(path)))));

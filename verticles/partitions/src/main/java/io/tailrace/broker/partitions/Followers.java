@@ -296,9 +296,17 @@ final class Followers {
      * exceeded by one response at most.
      */
     private boolean mayFetch(Waiting turn, FollowedPartitions copies, long nowMs) {
-        return (turn.pipelined && window.hasRoom())
-                || copies.unsent().stream().noneMatch(Followers::isBusy)
-                || copies.unsent().stream().anyMatch(it -> hasUnreportedSync(it, nowMs));
+        if (turn.pipelined && window.hasRoom()) {
+            return true;
+        }
+        boolean isAnyBusy = false;
+        for (HostedPartition copy : copies.unsent()) {
+            if (hasUnreportedSync(copy, nowMs)) {
+                return true;
+            }
+            isAnyBusy |= isBusy(copy);
+        }
+        return !isAnyBusy;
     }
 
     /**

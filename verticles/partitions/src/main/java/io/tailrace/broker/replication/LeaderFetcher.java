@@ -273,13 +273,7 @@ final class LeaderFetcher {
                 waitMs,
                 pieces.isUnderWay() ? pieces.maxBytes() : pace.maxResponseBytes(positions),
                 session.next(SteadyClock.nowMs()),
-                positions.stream()
-                        .map(it -> new ReplicaMessage.Part(
-                                it.partition().topicId(),
-                                it.partition().partition(),
-                                it.position(),
-                                it.highWatermark()))
-                        .toList());
+                partsOf(positions));
         deps.transport()
                 .fetch(leaderId, lane, request, waitMs + SILENCE_TIMEOUT_MS)
                 .onComplete(done -> {
@@ -306,15 +300,25 @@ final class LeaderFetcher {
                 });
     }
 
+    private static List<ReplicaMessage.Part> partsOf(List<FollowerTurn.Position> positions) {
+        List<ReplicaMessage.Part> parts = new ArrayList<>(positions.size());
+        for (FollowerTurn.Position it : positions) {
+            parts.add(new ReplicaMessage.Part(
+                    it.partition().topicId(), it.partition().partition(), it.position(), it.highWatermark()));
+        }
+        return parts;
+    }
+
     private long waitMs(List<FollowerTurn.Position> positions) {
         if (positions.isEmpty()) {
             return quietWaitMs();
         }
-        if (positions.stream()
-                .anyMatch(it -> it.position().syncedOffset() < it.position().fetchOffset())) {
-            // Some records are still being synced. Only the next fetch can report that sync, and producers wait for it,
-            // so the leader must not hold this one.
-            return 0;
+        for (FollowerTurn.Position it : positions) {
+            if (it.position().syncedOffset() < it.position().fetchOffset()) {
+                // Some records are still being synced. Only the next fetch can report that sync, and producers wait for
+                // it, so the leader must not hold this one.
+                return 0;
+            }
         }
         long maxWaitMs = idle ? Math.max(IDLE_WAIT_MS, positions.size() / PARTITIONS_PER_MS) : MAX_WAIT_MS;
         return Math.max(1, Math.min(maxWaitMs, deps.replicaLagMaxMs() / 4));
@@ -329,10 +333,14 @@ final class LeaderFetcher {
     }
 
     private static boolean isEmptyResponse(ReplicaMessage.Fetched fetched) {
-        return fetched.results().stream()
-                .allMatch(it -> it.answer().error() == Errors.NONE
-                        && it.answer().diverging() == null
-                        && !it.records().hasRemaining());
+        for (ReplicaMessage.Result result : fetched.results()) {
+            if (result.answer().error() != Errors.NONE
+                    || result.answer().diverging() != null
+                    || result.records().hasRemaining()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**

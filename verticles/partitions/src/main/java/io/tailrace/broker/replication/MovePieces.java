@@ -139,8 +139,10 @@ final class MovePieces {
             progress.keySet().removeIf(it -> !pace.isMoving(it));
             resize(answers);
         } else {
-            otherBytes =
-                    answers.stream().mapToInt(it -> it.records().remaining()).sum();
+            otherBytes = 0;
+            for (FollowerTurn.Answer it : answers) {
+                otherBytes += it.records().remaining();
+            }
         }
         for (FollowerTurn.Answer it : answers) {
             if (it.answer() != null && it.answer().highWatermark() >= 0 && pace.isMoving(it.partition())) {

@@ -5,7 +5,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.tailrace.broker.net.FrameAssembler;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
@@ -58,7 +57,10 @@ final class TlsRecords {
 
     /** Encrypts and sends the buffers. The caller may reuse them when this returns. */
     void write(ByteBuffer... plain) throws SSLException {
-        long left = Arrays.stream(plain).mapToLong(ByteBuffer::remaining).sum();
+        long left = 0;
+        for (ByteBuffer buffer : plain) {
+            left += buffer.remaining();
+        }
         int first = 0;
         ByteBuf piece = null;
         try {

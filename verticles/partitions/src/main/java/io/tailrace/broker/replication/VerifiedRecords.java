@@ -82,9 +82,11 @@ final class VerifiedRecords {
 
     private @Nullable List<ByteBuffer> load(int index, LogRead.Records records) {
         if (isBorrowed(records)) {
-            return records.slices().stream()
-                    .map(it -> ((LogSlice.OfMemory) it).bytes())
-                    .toList();
+            List<ByteBuffer> borrowed = new ArrayList<>();
+            for (LogSlice slice : records.slices()) {
+                borrowed.add(((LogSlice.OfMemory) slice).bytes());
+            }
+            return borrowed;
         }
         ReplicaMessage.Part part = parts.get(index);
         ByteBuffer bytes = inMemory(records);
