@@ -6,7 +6,6 @@ import io.tailrace.bench.ProcessStats;
 import io.tailrace.bench.StartedBroker;
 import io.tailrace.bench.Target;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -48,7 +47,7 @@ public final class LocalServer implements AutoCloseable {
     private final Layout layout;
     private final Path folder;
     private final Cleanup cleanup = new Cleanup();
-    private final Thread atExit = new Thread(this::remove, "bench-cleaner");
+    private final ExitHook exitHook;
     private long pid;
 
     /** Creates the folder and picks the ports. It starts nothing. */
@@ -57,7 +56,7 @@ public final class LocalServer implements AutoCloseable {
         layout = Layout.find(1, HOST, false, new HashSet<>());
         folder = Files.createTempDirectory(place.parent().toAbsolutePath(), "tailrace-bench-");
         cleanup.add(() -> OwnBrokers.deleteFolder(folder));
-        Runtime.getRuntime().addShutdownHook(atExit);
+        exitHook = new ExitHook(cleanup, folder);
     }
 
     /** Returns the working directory of the process. */
@@ -135,19 +134,6 @@ public final class LocalServer implements AutoCloseable {
 
     @Override
     public void close() {
-        remove();
-        try {
-            Runtime.getRuntime().removeShutdownHook(atExit);
-        } catch (IllegalStateException exiting) {
-            // The hook runs anyway, and finds nothing left to remove.
-        }
-    }
-
-    private void remove() {
-        try {
-            cleanup.close();
-        } catch (IOException left) {
-            throw new UncheckedIOException(left.getMessage() + "; some files may be left in " + folder, left);
-        }
+        exitHook.close();
     }
 }

@@ -9,7 +9,6 @@ import io.tailrace.bench.StartedBroker;
 import io.tailrace.bench.Target;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,12 +106,13 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     private final Map<String, String> clientSettings = new HashMap<>();
     private final Map<String, String> facts = new LinkedHashMap<>();
     private final Cleanup cleanup = new Cleanup();
-    private final Thread atExit = new Thread(this::remove, "bench-cleaner");
+    private final ExitHook exitHook;
 
     private OwnBrokers(Choice choice, PrintStream err) throws IOException {
         this.choice = choice;
         this.folder = Files.createTempDirectory(choice.parent().toAbsolutePath(), "tailrace-bench-");
         this.err = err;
+        this.exitHook = new ExitHook(cleanup, folder);
     }
 
     /** Downloads missing jars, and prepares the directories and start scripts of all nodes. It does not start them. */
@@ -130,7 +130,6 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
                     perSide * builds.size() * Math.max(1, choice.delaysMs().size()));
         }
         OwnBrokers brokers = new OwnBrokers(choice, err);
-        Runtime.getRuntime().addShutdownHook(brokers.atExit);
         // After Ctrl-C, the hook waits for this lock, so that it misses no disk or node that is just being added.
         synchronized (brokers.cleanup) {
             brokers.prepare(builds, plan);
@@ -321,21 +320,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     /** Stops all nodes and removes their files. */
     @Override
     public void close() {
-        remove();
-        try {
-            Runtime.getRuntime().removeShutdownHook(atExit);
-        } catch (IllegalStateException exiting) {
-            // The JVM is already shutting down. The hook stays registered, which is harmless because the cleanup is
-            // done.
-        }
-    }
-
-    private void remove() {
-        try {
-            cleanup.close();
-        } catch (IOException left) {
-            throw new UncheckedIOException(left.getMessage() + "; some files may be left in " + folder, left);
-        }
+        exitHook.close();
     }
 
     static void deleteFolder(Path folder) throws IOException {
