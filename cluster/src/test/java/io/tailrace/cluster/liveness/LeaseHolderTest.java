@@ -34,6 +34,17 @@ class LeaseHolderTest {
     }
 
     @Test
+    void isGrantedByAllOnlyWhileTheGrantOfEachVoterCounts() {
+        ping(500, TERM, 1, 2);
+        assertThat(holder.isGrantedByAll(VOTERS, 999)).isTrue();
+        assertThat(holder.isGrantedByAll(List.of(1, 2, 3, 4), 999)).isFalse();
+        assertThat(holder.isGrantedByAll(VOTERS, 1_000)).isFalse();
+
+        ping(600, TERM + 1, 3);
+        assertThat(holder.isGrantedByAll(VOTERS, 600)).isFalse();
+    }
+
+    @Test
     void endsWithTheSessionAlthoughTheVotersRespond() {
         for (long nowMs = 500; nowMs < 5_000; nowMs += 500) {
             ping(nowMs, TERM, 1, 2, 3);
