@@ -314,7 +314,12 @@ final class Followers {
      * on another thread, to stay free for those records.
      */
     boolean isPipelining() {
-        return waiting.stream().anyMatch(Waiting::pipelined);
+        for (Waiting turn : waiting) {
+            if (turn.pipelined) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean hasUnreportedSync(HostedPartition partition, long nowMs) {

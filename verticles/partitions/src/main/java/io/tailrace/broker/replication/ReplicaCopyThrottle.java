@@ -104,7 +104,10 @@ final class ReplicaCopyThrottle {
      * larger share.
      */
     synchronized int maxResponseBytes(List<FollowerTurn.Position> positions) {
-        boolean isLimited = positions.stream().anyMatch(it -> it.recopying() || isThrottled(it.partition()));
+        boolean isLimited = false;
+        for (FollowerTurn.Position position : positions) {
+            isLimited = isLimited || position.recopying() || isThrottled(position.partition());
+        }
         long shares = (long) positions.size() * Read.Follower.MAX_PARTITION_BYTES;
         return (int) Math.min(ReplicaServerVerticle.MAX_BYTES, isLimited ? shares : Long.MAX_VALUE);
     }
