@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.records;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -14,7 +13,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.record.internal.ControlRecordType;
-import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
@@ -36,7 +34,6 @@ public final class PackedRecords {
 
     private final TopicPartition partition;
     private final long endOffset;
-    private final ByteBuffer buffer;
     private final Iterator<MutableRecordBatch> batches;
 
     /** The aborted transactions that start after the current batch. */
@@ -45,10 +42,6 @@ public final class PackedRecords {
 
     private final Set<Long> abortedProducers = new HashSet<>();
     private long nextOffset;
-
-    /** The position of the next batch in the buffer. */
-    private int nextPosition;
-
     private @Nullable MutableRecordBatch batch;
     private boolean isCompressed;
     private RawRecords.@Nullable Origin origin;
@@ -66,7 +59,6 @@ public final class PackedRecords {
             List<AbortedTransaction> aborted) {
         this.partition = partition;
         this.endOffset = endOffset;
-        this.buffer = bytes.buffer().slice();
         this.batches = bytes.batches().iterator();
         this.nextOffset = offset;
         later.addAll(aborted);
@@ -142,8 +134,6 @@ public final class PackedRecords {
 
     private void open(MutableRecordBatch next) {
         batch = next;
-        int start = nextPosition;
-        nextPosition += next.sizeInBytes();
         next.ensureValid();
         while (!later.isEmpty() && later.element().firstOffset() <= next.lastOffset()) {
             abortedProducers.add(later.remove().producerId());
@@ -161,9 +151,7 @@ public final class PackedRecords {
                     next.timestampType(),
                     next.partitionLeaderEpoch() < 0 ? Optional.empty() : Optional.of(next.partitionLeaderEpoch()));
             isCompressed = next.isCompressed();
-            records = !isCompressed && next instanceof DefaultRecordBatch current
-                    ? new UncompressedRecords(current, buffer.slice(start, next.sizeInBytes()))
-                    : next.streamingIterator(BufferSupplier.NO_CACHING);
+            records = next.streamingIterator(BufferSupplier.NO_CACHING);
         }
     }
 
