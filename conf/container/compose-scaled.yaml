@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Any number of nodes: NODES=5 docker compose -f conf/container/compose-scaled.yaml up
-# Clients in the same network use tailrace:29092. On Linux, the host reaches the containers' addresses too: localhost:9092.
-# The console is on a port from 8080 on: docker compose ps
+# Clients in the same network use tailrace:29092. On Linux, the host reaches the containers' addresses too.
+# Its Kafka ports begin at 9092, and those of the console at 8080: docker compose ps
 # Data survives stop, start, and a new image, but not "down", nor the removal of a node. Change the secret.
 services:
   tailrace:
