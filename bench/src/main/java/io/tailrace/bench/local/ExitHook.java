@@ -13,7 +13,7 @@ final class ExitHook implements AutoCloseable {
     private final Path folder;
     private final Thread thread = new Thread(this::cleanUp, "bench-cleaner");
 
-    /** @param folder named in the error if the cleanup fails */
+    /** Registers the shutdown hook. If the cleanup fails, its error says that files may be left in {@code folder}. */
     ExitHook(Cleanup cleanup, Path folder) {
         this.cleanup = cleanup;
         this.folder = folder;

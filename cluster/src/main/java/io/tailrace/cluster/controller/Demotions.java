@@ -109,7 +109,7 @@ final class Demotions {
                 && !isSlow(node, nodes, HYSTERESIS)
                 && nodes.stream().noneMatch(it -> isUnreachable(node, it));
         if (!isAllowed || !nodes.contains(node) || hasLasted(isHealthy ? node : NO_NODE, nowMs)) {
-            // If the node is still slow, as after a hang of its disk, it gets no second period in the ISRs.
+            // Count the period as elapsed, so that a node that returns with a slow disk is demoted again at once.
             candidate = node;
             sinceMs = nowMs - PERIOD_MS;
             draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(Demotion.KEY))));

@@ -13,7 +13,10 @@ final class SendRate {
     /** How long a batch lingers, including {@link #PROBE_MS}. It equals the default of Kafka's {@code linger.ms}. */
     static final long WAIT_MS = 5;
 
-    /** The last millisecond of the wait. If no record arrives in it, the senders are probably awaiting acknowledgements. */
+    /**
+     * The length of the final part of {@link #WAIT_MS}. If no record arrives during it, the senders are probably blocked
+     * on acknowledgements, so lingering only delays them.
+     */
     static final long PROBE_MS = 1;
 
     /** The time over which records and requests are counted. */
