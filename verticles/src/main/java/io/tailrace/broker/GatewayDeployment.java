@@ -33,6 +33,7 @@ import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.log.TailReaders;
+import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.presence.Audience;
 import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.registry.SchemaRegistry;
@@ -45,6 +46,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.internal.http.WebSocketInternal;
 import io.vertx.core.net.ServerSSLOptions;
 import java.io.IOException;
 import java.util.List;
@@ -251,6 +253,8 @@ final class GatewayDeployment {
         return new KafkaSockets.Loop() {
             @Override
             public void take(ServerWebSocket socket) {
+                ConnectionMemory.handOver(
+                        ((WebSocketInternal) socket).channelHandlerContext().channel());
                 loop.take(socket);
             }
 

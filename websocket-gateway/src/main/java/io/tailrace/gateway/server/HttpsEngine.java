@@ -9,6 +9,8 @@ import io.netty.handler.ssl.ApplicationProtocolNegotiator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.tailrace.gateway.memory.ConnectionMemory;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.vertx.core.net.JdkSSLEngineOptions;
 import io.vertx.core.spi.tls.SslContextFactory;
 import java.util.List;
@@ -162,6 +164,8 @@ final class HttpsEngine extends JdkSSLEngineOptions {
             steps.channel = channel.channel();
             AcceptPacer.install(channel.channel(), AcceptPacer.MAX_PENDING_WITH_TLS);
             super.handlerAdded(channel);
+            // Vert.x reports a connection only after its handshake, which takes memory too.
+            ConnectionMemory.admit(GatewayMemory.ofThisProcess(), channel.channel());
         }
 
         @Override

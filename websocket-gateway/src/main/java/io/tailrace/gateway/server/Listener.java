@@ -15,6 +15,8 @@ import io.tailrace.gateway.loop.History;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.PingTimer;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.memory.ConnectionMemory;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.session.Limits;
@@ -22,7 +24,9 @@ import io.tailrace.gateway.websocket.Handshakes;
 import io.tailrace.gateway.websocket.SubProtocol;
 import io.tailrace.gateway.wire.Inflate;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.impl.HttpServerConnection;
@@ -83,12 +87,16 @@ public final class Listener {
     /** Creates the HTTP server. It must be called on the Vert.x context that will serve the connections. */
     public Listener(Vertx vertx, String host, Rules rules, MetadataView metadata, Served served) {
         this.server = vertx.createHttpServer(options(rules.tls()));
-        server.connectionHandler(connection -> {
+        Handler<HttpConnection> onConnection = connection -> {
             if (connection instanceof HttpServerConnection known) {
                 AcceptPacer.install(known.channelHandlerContext().channel(), AcceptPacer.MAX_PENDING);
+                ConnectionMemory.admit(
+                        GatewayMemory.ofThisProcess(),
+                        known.channelHandlerContext().channel());
             }
             served.newcomers().handle(connection);
-        });
+        };
+        server.connectionHandler(onConnection);
         this.kafka = served.kafka();
         this.admission = new Admission(rules.handshakes(), System.nanoTime());
         this.pingTimer = new PingTimer(vertx, MAX_CONNECTIONS, limits.pingMs());
@@ -114,7 +122,7 @@ public final class Listener {
         Router router = HttpSite.router(vertx, shared, whom, served);
         RegistrySite registry = new RegistrySite(vertx, shared.authenticator(), whom, served.registry());
         this.registryServers = () -> vertx.createHttpServer(options(rules.tls()))
-                .connectionHandler(served.newcomers())
+                .connectionHandler(onConnection)
                 .requestHandler(registry::handle);
         server.requestHandler(request -> {
             if (Handshakes.isOne(request)) {

@@ -2,8 +2,10 @@
 package io.tailrace.broker.metrics;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.subscription.GatewayMetrics;
 import java.util.EnumMap;
 import java.util.Locale;
@@ -42,6 +44,28 @@ public final class GatewayMeters implements GatewayMetrics {
         starved = counter(registry, "starved", "Times that a delivery used up a subscription's credit");
         published = counter(registry, "published.records", "Records written for browsers");
         refused = counter(registry, "refused.records", "Records that were not written for browsers");
+        watch(registry, GatewayMemory.ofThisProcess());
+    }
+
+    private static void watch(MeterRegistry registry, GatewayMemory memory) {
+        for (GatewayMemory.Use use : GatewayMemory.Use.values()) {
+            Gauge.builder("tailrace.gateway.memory.bytes", memory, it -> (double) it.usedBytes(use))
+                    .description("Estimated memory of the gateway's clients")
+                    .tag("use", use.name().toLowerCase(Locale.ROOT))
+                    .register(registry);
+        }
+        Gauge.builder("tailrace.gateway.memory.limit.bytes", memory, it -> (double) it.limitBytes())
+                .description("The gateway's memory budget")
+                .register(registry);
+        Gauge.builder("tailrace.gateway.memory.utilization", memory, GatewayMemory::utilization)
+                .description("How full the gateway is; above 1, it refuses new clients")
+                .register(registry);
+        FunctionCounter.builder("tailrace.gateway.memory.refusals", memory, it -> (double) it.refusals())
+                .description("Connections and subscriptions that were refused for lack of memory")
+                .register(registry);
+        FunctionCounter.builder("tailrace.gateway.memory.evictions", memory, it -> (double) it.evictions())
+                .description("Stalled or idle clients that were disconnected to free memory")
+                .register(registry);
     }
 
     public StreamMeters durableStreams() {

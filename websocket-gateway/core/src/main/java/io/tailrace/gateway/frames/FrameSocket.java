@@ -21,6 +21,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrameEncoder;
 import io.netty.handler.codec.http.websocketx.extensions.WebSocketExtension;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
+import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.wire.Inflate;
 import io.tailrace.gateway.wire.Utf8;
 import io.vertx.core.http.ServerWebSocket;
@@ -114,6 +115,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
             replaced.pipeline().remove(WAITING_FOR_VERTX);
         }
         replaced.pipeline().remove(WebSocketFrameEncoder.class);
+        ConnectionMemory.upgraded(channel.channel());
         if (inflate != null) {
             letThroughPacked(replaced.pipeline());
         }
@@ -154,6 +156,11 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         if (decoder != null) { // null for pre-standard versions of the WebSocket protocol, which use other decoders
             pipeline.addBefore(decoder.name(), "firstRead", new FirstRead(queue));
         }
+    }
+
+    /** Counts the socket towards an end user's share of the memory. Returns false if that share has no room. */
+    public boolean tryAssign(String user) {
+        return ConnectionMemory.tryAssign(channel.channel(), user);
     }
 
     /** Whether the peer accepts compressed messages. */

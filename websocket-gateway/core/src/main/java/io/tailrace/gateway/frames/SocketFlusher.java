@@ -86,17 +86,20 @@ public final class SocketFlusher implements Runnable {
 
     @Override
     public void run() {
-        for (int i = 0; i < AT_ONCE; i++) {
-            if (first == end) {
-                due = false;
-                return;
+        try {
+            for (int i = 0; i < AT_ONCE && first != end; i++) {
+                Departure next = at(first);
+                waiting[first & waiting.length - 1] = null;
+                first++;
+                next.run();
             }
-            Departure next = at(first);
-            waiting[first & waiting.length - 1] = null;
-            first++;
-            next.run();
+        } finally {
+            // The failure of one socket must not leave all others without a task that sends their output.
+            due = first != end;
+            if (due) {
+                later.execute(this);
+            }
         }
-        later.execute(this);
     }
 
     /** Returns the shared buffer. The caller must fill and send it before the next call. */

@@ -7,6 +7,9 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.unix.FileDescriptor;
+import io.tailrace.gateway.memory.ConnectionMemory;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.GatewayMemory.Pressure;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.ServerFrame;
 import io.tailrace.gateway.wire.BinaryFrames;
@@ -23,6 +26,8 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the frames of one WebSocket (RFC 6455, section 5.2). It bypasses Vert.x, which would need a promise, a frame
@@ -65,6 +70,9 @@ public final class SocketWriter {
     /** The maximum size of a message that is batched with others into one write. Larger ones are written separately. */
     private static final int GATHERED = 16 * 1024;
 
+    private static final GatewayMemory MEMORY = GatewayMemory.ofThisProcess();
+    private static final Logger LOG = LoggerFactory.getLogger(SocketWriter.class);
+
     private static final byte[] NOTHING = {};
 
     /**
@@ -90,9 +98,6 @@ public final class SocketWriter {
     private boolean departs;
 
     private int ticket;
-
-    /** Whether frames were written to the Netty channel that still need a flush. */
-    private boolean written;
 
     /** The unsent part of a fragmented message. */
     private @Nullable ByteBuf rest;
@@ -264,13 +269,10 @@ public final class SocketWriter {
         int length = message.length();
         if (length <= GATHERED) {
             gather(message, length);
-        } else if (length <= WHOLE) {
-            ByteBuf body = message.body;
-            write(begin(FINAL | message.kind, length)
-                    .writeBytes(message.head)
-                    .writeBytes(body, body.readerIndex(), body.readableBytes()));
+        } else if (length <= WHOLE && !(message.body.isReadable() && MEMORY.isAt(Pressure.LIMIT_QUEUES))) {
+            write(FINAL | message.kind, message.head, message.body);
         } else {
-            write(begin(message.kind, message.head.length).writeBytes(message.head));
+            write(message.kind, message.head, Unpooled.EMPTY_BUFFER);
             rest = message.body.duplicate();
             sendRest();
         }
@@ -298,20 +300,11 @@ public final class SocketWriter {
     private void depart(Departure mine) {
         departs = false;
         leave(mine);
-        flush();
     }
 
     /** Sends the queued messages now instead of in the next combined write, because the socket is about to close. */
     public void hurry() {
         leave();
-        flush();
-    }
-
-    private void flush() {
-        if (written) {
-            written = false;
-            channel.flush();
-        }
     }
 
     private void leave() {
@@ -330,17 +323,21 @@ public final class SocketWriter {
                         .writeBytes(next.head)
                         .writeBytes(body, body.readerIndex(), body.readableBytes());
             }
-            flusher.send(channel, direct);
+            try {
+                flusher.send(channel, direct);
+            } catch (OutOfMemoryError noBuffer) {
+                fail(noBuffer);
+            }
         }
     }
 
-    /** Sends as many fragments as the socket accepts. */
+    /** Sends as many fragments as the socket accepts. They are small if memory is scarce, because a stalled socket keeps one. */
     private void sendRest() {
         ByteBuf from = rest;
         while (from != null && channel.channel().isWritable()) {
-            int length = Math.min(FRAGMENT, from.readableBytes());
+            int length = Math.min(MEMORY.isAt(Pressure.LIMIT_QUEUES) ? GATHERED : FRAGMENT, from.readableBytes());
             boolean last = length == from.readableBytes();
-            write(begin(last ? FINAL | CONTINUED : CONTINUED, length).writeBytes(from, length));
+            write(last ? FINAL | CONTINUED : CONTINUED, NOTHING, from.readSlice(length));
             from = last ? null : from;
         }
         rest = from;
@@ -375,10 +372,6 @@ public final class SocketWriter {
         send(new Message(PING, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), Unpooled.EMPTY_BUFFER));
     }
 
-    private ByteBuf begin(int kind, int length) {
-        return header(channel.alloc().directBuffer(MAX_HEADER_BYTES + length), kind, length);
-    }
-
     private static ByteBuf header(ByteBuf out, int kind, int length) {
         out.writeByte(kind);
         if (length <= SHORT_LENGTH) {
@@ -392,17 +385,28 @@ public final class SocketWriter {
     }
 
     /**
-     * Writes a frame to the channel, after any queued small messages. Errors need no handling here: the socket closes,
-     * and its close handler cleans up.
+     * Writes a frame to the channel, after any queued small messages. It flushes at once, so that the budget has the
+     * unsent bytes before the next client is served. A failure in the channel reaches {@link FrameSocket}, which closes.
      */
-    private void write(ByteBuf frame) {
+    private void write(int kind, byte[] head, ByteBuf body) {
         leave();
         if (socket.isClosed()) {
-            frame.release();
             return;
         }
-        ChannelFuture unused = channel.write(frame, channel.voidPromise());
-        written = true;
-        departure();
+        int length = head.length + body.readableBytes();
+        try {
+            ByteBuf frame = header(channel.alloc().directBuffer(MAX_HEADER_BYTES + length), kind, length)
+                    .writeBytes(head)
+                    .writeBytes(body, body.readerIndex(), body.readableBytes());
+            ChannelFuture unused = channel.writeAndFlush(frame, channel.voidPromise());
+        } catch (OutOfMemoryError noBuffer) {
+            fail(noBuffer);
+        }
+    }
+
+    /** Closes the connection, because its client would miss a frame. The client resumes on a new one. */
+    private void fail(OutOfMemoryError cause) {
+        LOG.warn("closed a WebSocket for lack of direct memory (TAILRACE_DIRECT_MEMORY): {}", cause.getMessage());
+        ConnectionMemory.abort(channel.channel());
     }
 }

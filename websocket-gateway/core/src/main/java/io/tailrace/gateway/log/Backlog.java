@@ -2,6 +2,8 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.GatewayMemory.Use;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ReadOutcome;
 import io.tailrace.gateway.wire.BacklogDecoder.Reader;
@@ -59,6 +61,10 @@ final class Backlog {
      */
     private static final int EMPTY_ONES = 16;
 
+    /** The estimated heap of a read: its batches, and their encoded form. */
+    static final int READ_BYTES = 512 * 1024;
+
+    private final GatewayMemory memory;
     private final Reading reading;
     private final Executor later;
     private final Map<PartitionKey, Line> lines = new HashMap<>();
@@ -68,6 +74,11 @@ final class Backlog {
 
     /** @param later runs a task on this event loop, after the tasks that are already queued */
     Backlog(Reading reading, Executor later) {
+        this(reading, later, GatewayMemory.ofThisProcess());
+    }
+
+    Backlog(Reading reading, Executor later, GatewayMemory memory) {
+        this.memory = memory;
         this.reading = reading;
         this.later = later;
     }
@@ -145,7 +156,7 @@ final class Backlog {
      * still share them.
      */
     private void awaken() {
-        if (!awake && running < PARALLEL) {
+        if (!awake && mayStart()) {
             awake = true;
             later.execute(this::start);
         }
@@ -161,7 +172,12 @@ final class Backlog {
     }
 
     private @Nullable Line next() {
-        return running < PARALLEL ? ready.poll() : null;
+        return mayStart() ? ready.poll() : null;
+    }
+
+    /** One read may always run, so the end of a read on this loop is all that waiting subscribers depend on. */
+    private boolean mayStart() {
+        return running == 0 || (running < PARALLEL && memory.admitsRead());
     }
 
     private void start(Line line) {
@@ -174,6 +190,7 @@ final class Backlog {
         along.forEach(pending -> readers.add(pending.reader));
         line.running++;
         running++;
+        memory.add(Use.READS, READ_BYTES);
         reading.read(line.partition, new Group(first.reader, readers, first.latestPerKey))
                 .onSuccess(outcomes -> {
                     for (int i = along.size() - 1; i >= 0; i--) {
@@ -241,6 +258,7 @@ final class Backlog {
         } else {
             line.running--;
             running--;
+            memory.add(Use.READS, -READ_BYTES);
             standBy(line);
             if (!ready.isEmpty()) {
                 awaken();

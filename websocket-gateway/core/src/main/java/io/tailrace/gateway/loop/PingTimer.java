@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.loop;
 
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -48,8 +49,9 @@ public final class PingTimer {
         }
     }
 
+    /** Returns true if a new long-lived connection must be refused, by this loop's limit or the node's memory budget. */
     public boolean isFull() {
-        return size >= most;
+        return size >= most || !GatewayMemory.ofThisProcess().admitsClient();
     }
 
     private Set<KeepAliveConnection> round(KeepAliveConnection connection) {

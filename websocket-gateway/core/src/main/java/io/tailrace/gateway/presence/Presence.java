@@ -4,7 +4,11 @@ package io.tailrace.gateway.presence;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.GatewayMemory.Reservation;
+import io.tailrace.gateway.memory.GatewayMemory.Use;
 import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Closeable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -86,6 +90,18 @@ public final class Presence implements Shareable {
 
     private final AtomicBoolean looks = new AtomicBoolean();
     private volatile long heapBytes;
+
+    /** The members of other nodes cannot be refused, so they count against new clients instead. */
+    private final Reservation memory = GatewayMemory.ofThisProcess().reserve(Use.PRESENCE, "", 0);
+
+    /** A field, because Vert.x refers to its close hooks weakly. */
+    private final Closeable closeHook = done -> {
+        synchronized (memory) {
+            memory.close();
+        }
+        done.succeed();
+    };
+
     private boolean beats;
 
     /** The state of a presence member that is connected to this node. {@code times} counts its open subscriptions. */
@@ -114,6 +130,7 @@ public final class Presence implements Shareable {
         this.nodeId = nodeId;
         this.metadata = metadata;
         this.context = ((VertxInternal) vertx).createEventLoopContext();
+        ((VertxInternal) vertx).addCloseHook(closeHook);
         context.runOnContext(here -> vertx.eventBus()
                 .<JsonObject>consumer(Addresses.presence(nodeId))
                 .handler(this::hear));
@@ -236,6 +253,9 @@ public final class Presence implements Shareable {
     /** Schedules the notification of the watchers of all rooms whose members have changed. */
     private void publish() {
         heapBytes = attendance.heapBytes();
+        synchronized (memory) {
+            memory.resize(heapBytes);
+        }
         for (Room room : attendance.takeChanged()) {
             Watched it = watched.get(room);
             if (it != null && !it.due) {

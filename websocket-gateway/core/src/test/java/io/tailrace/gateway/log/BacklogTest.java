@@ -4,6 +4,7 @@ package io.tailrace.gateway.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
@@ -34,7 +35,8 @@ final class BacklogTest {
 
     private final Deque<Runnable> loop = new ArrayDeque<>();
     private final List<Asked> asked = new ArrayList<>();
-    private final Backlog backlog = new Backlog(this::ask, loop::add);
+    private final GatewayMemory memory = new GatewayMemory(1L << 30, 1L << 30);
+    private final Backlog backlog = new Backlog(this::ask, loop::add, memory);
     private int reads;
     private int most;
 
@@ -80,6 +82,19 @@ final class BacklogTest {
         drain();
         assertThat(most).isEqualTo(Backlog.PARALLEL);
         assertThat(reads).isEqualTo(1_000);
+    }
+
+    @Test
+    void oneReadRunsAtATimeWhileOtherLoopsUseTheBudget() {
+        memory.add(GatewayMemory.Use.READS, memory.limitBytes());
+        for (int i = 0; i < 10; i++) {
+            read(partition(i), new Reader(view(i), Position.at(0), PLENTY));
+        }
+        drain();
+
+        assertThat(most).isEqualTo(1);
+        assertThat(reads).isEqualTo(10);
+        assertThat(memory.usedBytes(GatewayMemory.Use.READS)).isEqualTo(memory.limitBytes());
     }
 
     @Test

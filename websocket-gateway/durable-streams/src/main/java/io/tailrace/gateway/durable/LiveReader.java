@@ -7,13 +7,17 @@ import io.tailrace.gateway.login.Login;
 import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.KeepAliveConnection;
 import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.StreamMemory;
 import io.tailrace.protocol.durable.StreamReply;
 import io.tailrace.protocol.durable.StreamReply.Status;
 import io.tailrace.protocol.durable.StreamRequest;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +50,7 @@ final class LiveReader implements KeepAliveConnection {
     private boolean hasEvents;
     private boolean isWriting;
     private int stalledPings;
+    private @Nullable StreamMemory streamMemory;
     private boolean isOver;
 
     LiveReader(
@@ -70,10 +75,18 @@ final class LiveReader implements KeepAliveConnection {
         if (response.closed()) {
             return; // The client left during its login, so the end handler would never run.
         }
+        StreamMemory reserved = StreamMemory.tryOpen(
+                ctx.request(), shared.context(), Login.visitor(ctx).endUser());
+        if (reserved == null) {
+            HttpReplies.error(ctx, StreamReply.error(Status.BUSY, GatewayMemory.FULL));
+            return;
+        }
+        streamMemory = reserved;
         shared.pingTimer().add(this);
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, Login.visitor(ctx), this);
         ctx.addEndHandler(any -> {
             isOver = true;
+            reserved.close();
             shared.pingTimer().remove(this);
             ExpiryTimer.cancel(expiryTimer, shared);
         });
@@ -155,7 +168,10 @@ final class LiveReader implements KeepAliveConnection {
         }
         isWriting = true;
         stalledPings = 0;
-        return response.write(encoder.encode(reply, body)).compose(written -> {
+        Buffer piece = encoder.encode(reply, body);
+        Future<Void> sent = response.write(piece);
+        Objects.requireNonNull(streamMemory, "not started").watch(sent, piece.length());
+        return sent.compose(written -> {
             isWriting = !body.isDone();
             return body.isDone() ? Future.succeededFuture() : write(encoder, reply, body);
         });

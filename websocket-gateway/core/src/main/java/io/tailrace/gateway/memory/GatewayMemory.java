@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.memory;
+
+import io.netty.util.internal.PlatformDependent;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The memory budget of the gateway, for all event loops and transports.
+ *
+ * <p><i>State</i> lasts as long as its client stays, so only refusals can limit it. It may take three quarters of the
+ * budget. <i>Buffers</i> get the rest, so a node that refuses new clients still serves the others.
+ *
+ * <p>Thread-safe. A check and its charge are not atomic, so each thread can exceed a limit by one charge.
+ */
+public final class GatewayMemory {
+
+    /** The error text for a client that is refused. */
+    public static final String FULL =
+            "this node has no memory for more clients, or for more of this user; retry later, or at another node";
+
+    private static final GatewayMemory OF_THIS_PROCESS =
+            new GatewayMemory(Runtime.getRuntime().maxMemory() / 2, PlatformDependent.maxDirectMemory());
+
+    /** New clients are refused from this share of the state's limit on, so that admitted ones can still subscribe. */
+    private static final double ADMISSION_SHARE = 0.9;
+
+    /** Once half of the state's limit is in use, one end user may have that limit divided by this number. */
+    private static final int USER_DIVISOR = 16;
+
+    private static final int SUBSCRIPTION_BYTES = 1_000;
+    private static final int PARTITION_BYTES = 270;
+
+    /** What memory is used for. {@link #READS} and {@link #QUEUES} are buffers, and the others are state. */
+    public enum Use {
+        CONNECTIONS,
+        SUBSCRIPTIONS,
+        TABLES,
+        PRESENCE,
+        READS,
+        QUEUES
+    }
+
+    /** How scarce the memory for unsent bytes is. Each level includes the measures of those before it. */
+    public enum Pressure {
+        /** A connection gets no more records while it has unsent bytes. */
+        LIMIT_QUEUES,
+        /** Connections that accept no bytes are closed. */
+        CLOSE_STALLED,
+        /** No subscription gets records. */
+        PAUSE_DELIVERY,
+        /** A connection is closed as soon as its queue grows, because the rest of the node needs direct memory too. */
+        CLOSE_QUEUEING
+    }
+
+    private final long limitBytes;
+    private final long maxDirectBytes;
+    private final AtomicLongArray used = new AtomicLongArray(Use.values().length);
+    private final Map<String, Long> users = new ConcurrentHashMap<>();
+    private final AtomicLong refusals = new AtomicLong();
+    private final AtomicLong evictions = new AtomicLong();
+
+    public GatewayMemory(long limitBytes, long maxDirectBytes) {
+        this.limitBytes = limitBytes;
+        this.maxDirectBytes = maxDirectBytes;
+    }
+
+    /** Returns the budget of this process, which is half of its heap. */
+    public static GatewayMemory ofThisProcess() {
+        return OF_THIS_PROCESS;
+    }
+
+    /** Returns the estimated heap of a subscription to this many partitions, without its filter. */
+    public static long subscriptionBytes(int partitions) {
+        return SUBSCRIPTION_BYTES + (long) PARTITION_BYTES * partitions;
+    }
+
+    /** The memory of one piece of state. Only one thread at a time may use it. */
+    public final class Reservation {
+        private final Use use;
+        private final String user;
+        private long bytes;
+        private boolean isClosed;
+
+        private Reservation(Use use, String user) {
+            this.use = use;
+            this.user = user;
+        }
+
+        /** Changes the size, unless the growth does not fit. Returns false in that case. */
+        public boolean tryResize(long newBytes) {
+            if (newBytes > bytes && !admits(user, newBytes - bytes, stateLimitBytes())) {
+                return false;
+            }
+            resize(newBytes);
+            return true;
+        }
+
+        /** Changes the size even beyond the limit, for growth that cannot be refused. Does nothing once closed. */
+        public void resize(long newBytes) {
+            long change = newBytes - bytes;
+            if (change != 0 && !isClosed) {
+                bytes = newBytes;
+                add(use, change);
+                if (!user.isEmpty()) {
+                    users.merge(user, change, (before, more) -> before + more == 0 ? null : before + more);
+                }
+            }
+        }
+
+        /** Releases the memory. It may be called more than once. */
+        public void close() {
+            resize(0);
+            isClosed = true;
+        }
+    }
+
+    /**
+     * Reserves memory for state. Returns null if it does not fit; the client then gets a retriable error.
+     *
+     * @param user the end user whose share is charged; empty for none
+     */
+    public @Nullable Reservation tryReserve(Use use, String user, long bytes) {
+        Reservation reservation = new Reservation(use, user);
+        return reservation.tryResize(bytes) ? reservation : null;
+    }
+
+    /** Like {@link #tryReserve}, for state that cannot be refused. */
+    public Reservation reserve(Use use, String user, long bytes) {
+        Reservation reservation = new Reservation(use, user);
+        reservation.resize(bytes);
+        return reservation;
+    }
+
+    /** Charges memory without a check, or releases it if {@code change} is negative. */
+    public void add(Use use, long change) {
+        used.addAndGet(use.ordinal(), change);
+    }
+
+    /** Returns true if a new WebSocket, event stream or live read is admitted. Otherwise it counts a refusal. */
+    public boolean admitsClient() {
+        return admits("", 0, admissionBytes());
+    }
+
+    /**
+     * Returns true if a new TCP connection is admitted. These may exceed the state's limit a little, so that a full
+     * node still responds to probes, and tells clients when to retry.
+     */
+    boolean admitsConnection() {
+        return admits("", 0, stateLimitBytes() + limitBytes / 16);
+    }
+
+    /** Returns true if the end user's share has room for these bytes. Otherwise it counts a refusal. */
+    boolean admitsUser(String user, long bytes) {
+        return admits(user, bytes, Long.MAX_VALUE);
+    }
+
+    private boolean admits(String user, long bytes, long maxBytes) {
+        long total = stateBytes() + bytes;
+        boolean exceedsShare = !user.isEmpty()
+                && total > stateLimitBytes() / 2
+                && users.getOrDefault(user, 0L) + bytes > stateLimitBytes() / USER_DIVISOR;
+        if (total > maxBytes || exceedsShare) {
+            refusals.incrementAndGet();
+            return false;
+        }
+        return true;
+    }
+
+    /** Returns true if there is room for another read of a log. */
+    public boolean admitsRead() {
+        long reads = usedBytes(Use.READS);
+        return reads < limitBytes / 8 && reads + usedBytes(Use.QUEUES) < bufferLimitBytes();
+    }
+
+    /** Returns true if the unsent bytes of all clients have reached this level. */
+    public boolean isAt(Pressure level) {
+        long queued = usedBytes(Use.QUEUES);
+        return queued > 0 && queued > threshold(level);
+    }
+
+    private long threshold(Pressure level) {
+        return switch (level) {
+            case LIMIT_QUEUES -> bufferLimitBytes() / 4;
+            case CLOSE_STALLED -> bufferLimitBytes() / 4 * 3;
+            case PAUSE_DELIVERY -> bufferLimitBytes();
+            case CLOSE_QUEUEING -> maxDirectBytes / 2;
+        };
+    }
+
+    private long bufferLimitBytes() {
+        return Math.min(maxDirectBytes / 4, Math.clamp(limitBytes - stateBytes(), limitBytes / 4, limitBytes / 2));
+    }
+
+    private long stateLimitBytes() {
+        return limitBytes / 4 * 3;
+    }
+
+    private long admissionBytes() {
+        return (long) (stateLimitBytes() * ADMISSION_SHARE);
+    }
+
+    public long stateBytes() {
+        return usedBytes(Use.CONNECTIONS)
+                + usedBytes(Use.SUBSCRIPTIONS)
+                + usedBytes(Use.TABLES)
+                + usedBytes(Use.PRESENCE);
+    }
+
+    public long usedBytes(Use use) {
+        return used.get(use.ordinal());
+    }
+
+    public long limitBytes() {
+        return limitBytes;
+    }
+
+    /** Returns how full the node is. Above 1, it refuses new clients. */
+    public double utilization() {
+        return (double) stateBytes() / admissionBytes();
+    }
+
+    /** Returns true while new clients are refused. */
+    public boolean isFull() {
+        return stateBytes() > admissionBytes();
+    }
+
+    public long refusals() {
+        return refusals.get();
+    }
+
+    /** Returns the number of connections and streams that were closed to free their memory. */
+    public long evictions() {
+        return evictions.get();
+    }
+
+    void countEviction() {
+        evictions.incrementAndGet();
+    }
+}
