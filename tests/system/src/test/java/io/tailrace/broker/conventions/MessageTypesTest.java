@@ -10,6 +10,12 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import com.tngtech.archunit.core.domain.JavaMethodCall;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +27,10 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A message is passed by reference within a node, so only a cluster would reveal a component that cannot be encoded. */
+/**
+ * A message is passed by reference within a node, so only a cluster would reveal a component that cannot be encoded. Only a rolling upgrade or
+ * an old backup would reveal a renamed or reordered one.
+ */
 final class MessageTypesTest {
 
     private static final Set<Class<?>> CONTAINERS = Set.of(Optional.class, List.class, Map.class, SortedMap.class);
@@ -40,19 +49,77 @@ final class MessageTypesTest {
             Map.entry(Uuid.class, new Uuid(1, 2)),
             Map.entry(TopicPartition.class, new TopicPartition("orders", 1)));
 
+    private static final Path RELEASED = Path.of("src/test/resources/released/wire-shapes.txt");
+
+    /** The components for which {@link RecordWire} has a default if an older sender leaves them out. */
+    private static final String APPENDABLE = "(int|long|short|boolean|String|ByteBuffer|(Optional|List|Map)<.*>) \\w+";
+
     private final Set<Type> visited = new HashSet<>();
 
     @Test
     void everyComponentOfAMessageBetweenNodesCanBeEncoded() {
-        DependencyRulesTest.CLASSES.get(NodeChannel.class).getMethodCallsToSelf().stream()
-                .filter(call ->
-                        call.getName().equals("withCodec") || call.getName().equals("withBuffers"))
+        checkAll();
+
+        assertThat(visited).containsAll(List.of(Double.class, TopicPartition.class, ByteBuffer.class));
+    }
+
+    @Test
+    void messagesAndCatalogsOnlyExtendTheShapesOfTheLastRelease() throws IOException {
+        checkAll();
+        SortedMap<String, List<String>> shapes = shapes();
+        if (Boolean.getBoolean("tailrace.released")) {
+            Files.write(RELEASED, shapes.entrySet().stream().map(shape -> (shape.getKey() + ": " + String.join("; ", shape.getValue())).strip()).toList());
+        }
+
+        List<String> lines = Files.readAllLines(RELEASED);
+        assertThat(lines).anyMatch(line -> line.contains("Catalog$Stored:"));
+        for (String line : lines) {
+            List<String> words = List.of(line.split("[:;] ?"));
+            String type = words.getFirst();
+            List<String> released = words.subList(1, words.size());
+            List<String> current = shapes.get(type);
+            assertThat(current).as("the released %s", type).isNotNull();
+            if (type.startsWith("record ")) {
+                assertThat(current.stream().limit(released.size())).as("the first components of %s", type).isEqualTo(released);
+                assertThat(current.stream().skip(released.size())).as("the new components of %s", type).allMatch(component -> component.matches(APPENDABLE), "has a default");
+            } else {
+                assertThat(current).as(type).containsAll(released);
+            }
+        }
+    }
+
+    /** Returns the components, constants or permitted records of each visited type. */
+    private SortedMap<String, List<String>> shapes() {
+        SortedMap<String, List<String>> shapes = new TreeMap<>();
+        for (Type type : visited) {
+            if (!(type instanceof Class<?> raw)) {
+                continue;
+            }
+            if (raw.isRecord()) {
+                shapes.put("record " + name(raw), Stream.of(raw.getRecordComponents()).map(component -> name(component.getGenericType()) + " " + component.getName()).toList());
+            } else if (raw.isEnum()) {
+                shapes.put("enum " + name(raw), Stream.of(raw.getEnumConstants()).map(constant -> ((Enum<?>) constant).name()).toList());
+            } else if (raw.isInterface()) {
+                shapes.put("sealed " + name(raw), Stream.of(raw.getPermittedSubclasses()).map(Class::getSimpleName).sorted().toList());
+            }
+        }
+        return shapes;
+    }
+
+    private static String name(Type type) {
+        return type.getTypeName().replaceAll("\\b(java\\.\\w+|io\\.tailrace|org\\.apache)\\.", "");
+    }
+
+    private void checkAll() {
+        Stream.concat(callsOf(NodeChannel.class, "withCodec", "withBuffers"), callsOf(RecordWire.class, "read"))
                 .flatMap(call -> call.getOrigin().getReferencedClassObjects().stream())
                 .map(reference -> reference.getValue().reflect())
                 .filter(type -> type.isRecord() || type.isSealed())
                 .forEach(type -> check(type, type.getName()));
+    }
 
-        assertThat(visited).containsAll(List.of(Double.class, TopicPartition.class, ByteBuffer.class));
+    private static Stream<JavaMethodCall> callsOf(Class<?> owner, String... methods) {
+        return DependencyRulesTest.CLASSES.get(owner).getMethodCallsToSelf().stream().filter(call -> List.of(methods).contains(call.getName()));
     }
 
     private void check(Type type, String path) {
