@@ -13,14 +13,18 @@ jobs:
   run:
     runs-on: ubuntu-latest
     # The script installs Debian's packages, as root. Chromium needs more shared memory than the default.
+    # The tests of sick nodes create network namespaces and loop devices.
     container:
       image: debian:trixie
-      options: --init --shm-size=1g
+      options: --init --shm-size=1g --privileged
     timeout-minutes: 90
     steps:
-      - run: apt-get -q update && apt-get -q -y install git curl procps
+      - run: apt-get -q update && apt-get -q -y install git curl procps bzip2 iproute2 e2fsprogs
       - uses: actions/checkout@v4
       - uses: azure/setup-helm@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
