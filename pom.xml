@@ -140,9 +140,7 @@
     <jacoco.version>0.8.16</jacoco.version>
     <!-- Set by the profile "coverage" -->
     <coverage.agent/>
-    <!-- Without the profile "lint", only the checks that the profile "error-prone" names -->
-    <lint.defaults>-XepDisableAllChecks</lint.defaults>
-    <!-- Of the checks of main code (profile error-prone) all but two: tests pass null on purpose, and read back what they sent without looking at the future. -->
+    <!-- Of the checks of main code (profile lint) all but two: tests pass null on purpose, and read back what they sent without looking at the future. -->
     <lint.tests>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:ReferenceEquality:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:MissingOverride:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:StreamResourceLeak:ERROR -Xep:WaitNotInLoop:ERROR -Xep:ThreadPriorityCheck:ERROR -Xep:JdkObsolete:ERROR</lint.tests>
     <palantir.version>2.72.0</palantir.version>
     <!-- The first compiler only: tests are over before the second has paid for itself, and it takes the core that brokers need.
@@ -269,13 +267,8 @@
 
   <profiles>
     <profile>
-      <!-- Error Prone and NullAway. Maven turns this on by itself; IntelliJ, whose compiler would not take these arguments, leaves it off. -->
-      <id>error-prone</id>
-      <activation>
-        <property>
-          <name>!idea.maven.embedder.version</name>
-        </property>
-      </activation>
+      <!-- For .ci/run: Error Prone on all code, and NullAway on main code -->
+      <id>lint</id>
       <build>
         <pluginManagement>
           <plugins>
@@ -287,9 +280,6 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <!-- For the compilers that Maven on a JDK below 21 starts: they are done before the thorough JIT would pay. A newer one compiles itself, with .mvn/jvm.config. -->
-                  <arg>-J-XX:TieredStopAtLevel=1</arg>
-                  <arg>-J-XX:+UseSerialGC</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -311,29 +301,10 @@
                   <id>default-compile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <arg>-Xplugin:ErrorProne ${lint.defaults} -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tailrace -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:ReferenceEquality:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:MissingOverride:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:StreamResourceLeak:ERROR -Xep:WaitNotInLoop:ERROR -Xep:ThreadPriorityCheck:ERROR -Xep:JdkObsolete:ERROR</arg>
+                      <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tailrace -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:ReferenceEquality:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:MissingOverride:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:StreamResourceLeak:ERROR -Xep:WaitNotInLoop:ERROR -Xep:ThreadPriorityCheck:ERROR -Xep:JdkObsolete:ERROR</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
-              </executions>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
-    </profile>
-    <profile>
-      <!-- For .ci/run: adds Error Prone's default checks, and checks the tests too -->
-      <id>lint</id>
-      <properties>
-        <lint.defaults>-XepDisableAllWarnings</lint.defaults>
-      </properties>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <executions>
                 <execution>
                   <id>default-testCompile</id>
                   <configuration>
@@ -376,7 +347,7 @@
       </build>
     </profile>
     <profile>
-      <!-- For bin/tailrace, which wants a broker and not to know whether its code is in order: no ErrorProne, no tests -->
+      <!-- For bin/tailrace, which needs only the jars: no warnings and no tests -->
       <id>launcher</id>
       <properties>
         <kafka.tools.skip>true</kafka.tools.skip>
@@ -403,12 +374,28 @@
                     </compilerArgs>
                   </configuration>
                 </execution>
-                <execution>
-                  <id>default-testCompile</id>
-                  <configuration>
-                    <skip>true</skip>
-                  </configuration>
-                </execution>
+                <execution><id>default-testCompile</id><phase>none</phase></execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-resources-plugin</artifactId>
+              <executions>
+                <execution><id>default-testResources</id><phase>none</phase></execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <executions>
+                <execution><id>default-test</id><phase>none</phase></execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-enforcer-plugin</artifactId>
+              <executions>
+                <execution><id>environment</id><phase>none</phase></execution>
               </executions>
             </plugin>
           </plugins>
@@ -565,6 +552,9 @@
                    options: release 21 on a newer JDK; serial: we never serialise -->
               <arg>-Xlint:all,-processing,-classfile,-options,-serial,-path,-this-escape</arg>
               <arg>-Werror</arg>
+              <!-- For the compilers that Maven on a JDK below 21 starts: they are done before the thorough JIT would pay. A newer one compiles itself, with .mvn/jvm.config. -->
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
             </compilerArgs>
           </configuration>
         </plugin>
