@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 
 /** Fetches Apache Kafka's jars from Maven Central on first use, with the Maven profile that the tests use. */
 final class KafkaJars {
@@ -34,26 +33,7 @@ final class KafkaJars {
         err.println("Fetching Apache Kafka (once) …");
         Files.createDirectories(built);
         Path log = built.resolve(NAME + ".log");
-        boolean windows = System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("windows");
-        ProcessBuilder maven = new ProcessBuilder(
-                        windows ? "mvn.cmd" : "mvn",
-                        "-B",
-                        "-f",
-                        home.resolve("pom.xml").toString(),
-                        "-P",
-                        NAME,
-                        "-pl",
-                        "verticles",
-                        "dependency:copy@" + NAME)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile());
-        int result;
-        try {
-            result = maven.start().waitFor();
-        } catch (IOException missing) {
-            throw new IOException("needs Maven to fetch Apache Kafka; it is not on the PATH", missing);
-        }
-        if (result != 0 || !isComplete(jars)) {
+        if (!Maven.run(home, log, "-P", NAME, "-pl", "verticles", "dependency:copy@" + NAME) || !isComplete(jars)) {
             throw new IOException("Apache Kafka could not be fetched; see " + log);
         }
         return jars;

@@ -3,25 +3,25 @@ package io.tailrace.broker.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaMethodCall;
 import io.tailrace.broker.bus.RecordWire;
 import io.tailrace.broker.nodes.NodeChannel;
 import io.vertx.core.buffer.Buffer;
+import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.TreeMap;
-import java.util.stream.Stream;
-import com.tngtech.archunit.core.domain.JavaMethodCall;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +68,11 @@ final class MessageTypesTest {
         checkAll();
         SortedMap<String, List<String>> shapes = shapes();
         if (Boolean.getBoolean("tailrace.released")) {
-            Files.write(RELEASED, shapes.entrySet().stream().map(shape -> (shape.getKey() + ": " + String.join("; ", shape.getValue())).strip()).toList());
+            Files.write(
+                    RELEASED,
+                    shapes.entrySet().stream()
+                            .map(shape -> (shape.getKey() + ": " + String.join("; ", shape.getValue())).strip())
+                            .toList());
         }
 
         List<String> lines = Files.readAllLines(RELEASED);
@@ -80,8 +84,12 @@ final class MessageTypesTest {
             List<String> current = shapes.get(type);
             assertThat(current).as("the released %s", type).isNotNull();
             if (type.startsWith("record ")) {
-                assertThat(current.stream().limit(released.size())).as("the first components of %s", type).isEqualTo(released);
-                assertThat(current.stream().skip(released.size())).as("the new components of %s", type).allMatch(component -> component.matches(APPENDABLE), "has a default");
+                assertThat(current.stream().limit(released.size()))
+                        .as("the first components of %s", type)
+                        .isEqualTo(released);
+                assertThat(current.stream().skip(released.size()))
+                        .as("the new components of %s", type)
+                        .allMatch(component -> component.matches(APPENDABLE), "has a default");
             } else {
                 assertThat(current).as(type).containsAll(released);
             }
@@ -96,11 +104,24 @@ final class MessageTypesTest {
                 continue;
             }
             if (raw.isRecord()) {
-                shapes.put("record " + name(raw), Stream.of(raw.getRecordComponents()).map(component -> name(component.getGenericType()) + " " + component.getName()).toList());
+                shapes.put(
+                        "record " + name(raw),
+                        Stream.of(raw.getRecordComponents())
+                                .map(component -> name(component.getGenericType()) + " " + component.getName())
+                                .toList());
             } else if (raw.isEnum()) {
-                shapes.put("enum " + name(raw), Stream.of(raw.getEnumConstants()).map(constant -> ((Enum<?>) constant).name()).toList());
+                shapes.put(
+                        "enum " + name(raw),
+                        Stream.of(raw.getEnumConstants())
+                                .map(constant -> ((Enum<?>) constant).name())
+                                .toList());
             } else if (raw.isInterface()) {
-                shapes.put("sealed " + name(raw), Stream.of(raw.getPermittedSubclasses()).map(Class::getSimpleName).sorted().toList());
+                shapes.put(
+                        "sealed " + name(raw),
+                        Stream.of(raw.getPermittedSubclasses())
+                                .map(Class::getSimpleName)
+                                .sorted()
+                                .toList());
             }
         }
         return shapes;
@@ -119,7 +140,8 @@ final class MessageTypesTest {
     }
 
     private static Stream<JavaMethodCall> callsOf(Class<?> owner, String... methods) {
-        return DependencyRulesTest.CLASSES.get(owner).getMethodCallsToSelf().stream().filter(call -> List.of(methods).contains(call.getName()));
+        return DependencyRulesTest.CLASSES.get(owner).getMethodCallsToSelf().stream()
+                .filter(call -> List.of(methods).contains(call.getName()));
     }
 
     private void check(Type type, String path) {

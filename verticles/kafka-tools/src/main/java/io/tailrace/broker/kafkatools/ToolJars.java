@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.kafkatools;
 
+import io.tailrace.bench.local.Maven;
 import java.io.File;
 import java.io.IOException;
 import java.net.MalformedURLException;
@@ -10,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -73,27 +73,8 @@ final class ToolJars {
                     + " verticles dependency:copy@" + some.folder);
         }
         System.err.println("Fetching Kafka's tools (once) …");
-        boolean windows = System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("windows");
         Path log = built.resolve(some.folder + ".log");
-        Process maven;
-        try {
-            maven = new ProcessBuilder(
-                            windows ? "mvn.cmd" : "mvn",
-                            "-B",
-                            "-f",
-                            home.resolve("pom.xml").toString(),
-                            "-P",
-                            "ecosystem",
-                            "-pl",
-                            "verticles",
-                            "dependency:copy@" + some.folder)
-                    .redirectErrorStream(true)
-                    .redirectOutput(log.toFile())
-                    .start();
-        } catch (IOException missing) {
-            throw new UsageException("needs Maven to fetch Kafka's tools; it is not on the PATH");
-        }
-        if (maven.waitFor() != 0) {
+        if (!Maven.run(home, log, "-P", "ecosystem", "-pl", "verticles", "dependency:copy@" + some.folder)) {
             throw new UsageException("Kafka's tools could not be fetched; see " + log);
         }
     }
