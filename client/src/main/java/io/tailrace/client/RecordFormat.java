@@ -67,6 +67,9 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
     /**
      * Like {@link #json}, but ignores fields that the type lacks, so that producers can add fields before their consumers
      * know them. The settings and modules of Vert.x' mapper apply, and stay unchanged.
+     *
+     * <p>Dates, times and durations are ISO 8601 text, unless that mapper has a module for them. A fraction in an integer
+     * field makes a record unreadable.
      */
     public static <T> RecordFormat<T> tolerantJson(Class<T> type) {
         if (isPlain(type)) {
