@@ -133,15 +133,17 @@ class ShareRetriesIT {
             }
         }
         List<ConsumerRecord<byte[], byte[]>> letters = new ArrayList<>(letters("dlq.bills", 2));
-        letters.sort(java.util.Comparator.comparingLong(ConsumerRecord::timestamp));
+        letters.sort(java.util.Comparator.comparing(letter -> headers(letter).get("offset")));
         assertThat(letters).hasSize(2);
         assertThat(letters.get(0).value()).asString().isEqualTo("v1");
         assertThat(letters.get(0).key()).asString().isEqualTo("k1");
-        assertThat(letters.get(0).timestamp()).isEqualTo(1_001);
+        assertThat(letters.get(0).timestamp()).as("retention counts from the failure").isGreaterThan(1_003);
         assertThat(headers(letters.get(0)))
                 .isEqualTo(Map.of(
                         "trace",
                         "t1",
+                        "timestamp",
+                        "1001",
                         "topic",
                         "bills",
                         "partition",

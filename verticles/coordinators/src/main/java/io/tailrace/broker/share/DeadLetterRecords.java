@@ -24,7 +24,9 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
  * Builds the records for a dead letter topic: copies of the failed records, with Kafka's headers that name their origin
  * (KIP-1191). It reads files, so it runs on a worker thread.
  *
- * @param copy true if key, value and headers are kept; the timestamp always is
+ * <p>A letter has the current time, because retention would delete the letter of an old record at once.
+ *
+ * @param copy true if key, value and headers are kept
  * @param deliveryLimit a record with this many deliveries is reported as exhausted, not as rejected
  */
 record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int deliveryLimit) {
@@ -82,10 +84,10 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                         long first = Math.max(range.first(), Math.max(upTo + 1, batch.baseOffset()));
                         for (long offset = first; offset <= Math.min(range.last(), batch.lastOffset()); offset++) {
                             letters.add(new SimpleRecord(
-                                    batch.maxTimestamp(),
+                                    System.currentTimeMillis(),
                                     (byte[]) null,
                                     null,
-                                    headers(List.of(), offset, range.deliveries())));
+                                    headers(List.of(), offset, batch.maxTimestamp(), range.deliveries())));
                             if (letters.size() >= maxLetters) {
                                 return new Letters(letters, offset);
                             }
@@ -100,17 +102,18 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
 
     private SimpleRecord letter(Record record, int deliveries) {
         return new SimpleRecord(
-                record.timestamp(),
+                System.currentTimeMillis(),
                 copy ? Utils.toNullableArray(record.key()) : null,
                 copy ? Utils.toNullableArray(record.value()) : null,
-                headers(copy ? List.of(record.headers()) : List.of(), record.offset(), deliveries));
+                headers(copy ? List.of(record.headers()) : List.of(), record.offset(), record.timestamp(), deliveries));
     }
 
-    private Header[] headers(List<Header> copied, long offset, int deliveries) {
+    private Header[] headers(List<Header> copied, long offset, long timestamp, int deliveries) {
         List<Header> headers = new ArrayList<>(copied);
         add(headers, TOPIC, topic);
         add(headers, PARTITION, String.valueOf(origin.partition()));
         add(headers, OFFSET, String.valueOf(offset));
+        add(headers, PREFIX + "timestamp", String.valueOf(timestamp));
         add(headers, GROUP, origin.groupId());
         add(headers, PREFIX + "delivery.count", String.valueOf(deliveries));
         add(

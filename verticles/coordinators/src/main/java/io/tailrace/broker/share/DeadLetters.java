@@ -307,7 +307,7 @@ final class DeadLetters {
             return Future.succeededFuture();
         }
         SimpleRecord letter = open.letters.get(0);
-        if (!letter.value().hasRemaining()) {
+        if (letter.value() == null || !letter.value().hasRemaining()) {
             return Future.failedFuture("the letter exceeds the topic's max.message.bytes");
         }
         LOG.warn(
