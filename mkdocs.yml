@@ -108,6 +108,7 @@ nav:
           - guides/console.md
           - guides/schema-registry.md
           - Share groups: guides/share-groups.md
+          - Dead letters: guides/dead-letters.md
           - guides/migration.md
   - Operations:
       - Set up:

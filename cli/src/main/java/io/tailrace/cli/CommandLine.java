@@ -71,6 +71,7 @@ public record CommandLine(
             "consume",
             "get",
             "groups",
+            "dead-letters",
             "schemas",
             "nodes",
             "scale",
@@ -100,6 +101,7 @@ public record CommandLine(
             case "events" -> EventsCommand.specs();
             case "produce" -> Produce.specs();
             case "consume" -> Consume.specs();
+            case "dead-letters", "dead-letter", "dlq" -> DeadLetterCommands.specs();
             case "get" -> Get.specs();
             case "groups", "group" ->
                 Stream.of(Groups.specs(), GroupChanges.specs())
@@ -180,7 +182,7 @@ public record CommandLine(
             }
             throw unknown(subject);
         }
-        Parser.Parsed parsed = new Parser(specs, Server.OPTIONS).parse(typed);
+        Parser.Parsed parsed = parse(specs, typed, words);
         if (Help.printIfAsked(parsed, specs, Server.OPTIONS, () -> version(typed), out)) {
             return OptionalInt.of(0);
         }
@@ -190,7 +192,28 @@ public record CommandLine(
         Invocation call =
                 new Invocation(parsed.spec(), parsed.words(), parsed.options(), withPassword(parsed), in, out, err);
         Profiles.warnIfRedirected(call);
+        Server.warnAboutUnusedProperties(call);
         return OptionalInt.of(parsed.spec().work().run(call));
+    }
+
+    /** Parses a command line. If it is invalid but a command of rpk, the error names the equivalent. */
+    private static Parser.Parsed parse(List<CommandSpec> specs, List<String> typed, List<String> words) {
+        try {
+            return new Parser(specs, Server.OPTIONS).parse(typed);
+        } catch (MisuseException misuse) {
+            String equivalent =
+                    switch (words.size() < 3 ? "" : specs.getFirst().first() + " " + words.get(1)) {
+                        case "topics consume" -> "consume TOPIC";
+                        case "topics produce" -> "produce TOPIC";
+                        case "topics add-partitions" -> "topics alter TOPIC --partitions TOTAL";
+                        case "topics alter-config" -> "topics alter TOPIC --config KEY=VALUE";
+                        case "topics trim-prefix" -> "topics trim TOPIC --before OFFSET";
+                        case "groups offset-delete" -> "groups delete-offsets GROUP TOPIC";
+                        default -> throw misuse;
+                    };
+            throw new MisuseException(
+                    "there is no command " + words.get(0) + " " + words.get(1) + "; use tailrace " + equivalent);
+        }
     }
 
     private String version(List<String> typed) {

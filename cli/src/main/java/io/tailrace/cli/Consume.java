@@ -3,6 +3,7 @@ package io.tailrace.cli;
 
 import io.tailrace.cli.parser.CommandSpec;
 import io.tailrace.cli.parser.Invocation;
+import io.tailrace.cli.parser.MisuseException;
 import io.tailrace.cli.parser.Option;
 import io.tailrace.cli.text.Moment;
 import io.tailrace.cli.wire.Cluster;
@@ -26,14 +27,18 @@ final class Consume {
     static List<CommandSpec> specs() {
         return List.of(new CommandSpec(
                 "consume",
-                "TOPIC",
-                "Prints the records of a topic, and waits for new ones.",
+                "TOPIC...",
+                "Prints the records of topics, and waits for new ones.",
                 Consume::run,
                 Option.of(
                                 "-f --from",
                                 "WHERE",
                                 Moment.FORMS + ", an offset (42), or a count before the end (-100); default: earliest")
                         .aliases("-o --offset"),
+                Option.of(
+                        "--until",
+                        "WHERE",
+                        "stop before this time or offset, or at the current end if that is earlier"),
                 Option.of("-p --partition", "N", "only this partition"),
                 Option.of("-K --key-separator", "TEXT", "print keys too, followed by this separator; \\t is a tab"),
                 Option.of(
@@ -43,6 +48,10 @@ final class Consume {
                                 + "; -f takes a template too, as in kcat"),
                 Option.flag("-d --decode", "print keys and values that name a schema as JSON"),
                 Option.of("-g --group", "NAME", "read as a member of this group, from its committed offsets"),
+                Option.of(
+                        "--initial",
+                        "WHERE",
+                        "where a group without committed offsets starts: earliest (the default), latest, an age or a date"),
                 Option.of("-n --count", "N", "stop after this many records").aliases("-c --num --max-messages"),
                 Option.flag("--from-beginning", "start at the first record (the default)"),
                 Option.flag("-e --end", "stop at the current end of the topic"),
@@ -51,13 +60,17 @@ final class Consume {
 
     private static int run(Invocation typed) {
         Invocation call = withTemplates(typed);
+        if (call.has("--initial") && !call.has("--group")) {
+            throw new MisuseException("--initial is the start of a new group; without --group, use --from");
+        }
+        long initial = Moment.parse(call.value("--initial").orElse("earliest"));
+        call.value("--until").ifPresent(Consume::checkPosition);
         Server server = Server.of(call);
         RecordPrinter printer = new RecordPrinter(call, new RecordDecoder(call, server));
         Map<String, String> properties = new HashMap<>(server.properties());
-        String topic = call.word(0);
         try (Cluster cluster = server.cluster()) {
-            if (call.has("--must-exist")) {
-                Topics.known(cluster, topic);
+            if (call.has("--must-exist") || call.has("--until") || call.words().size() > 1) {
+                call.words().forEach(topic -> Topics.known(cluster, topic));
             }
             if (!call.has("--group")) {
                 read(call, cluster, printer);
@@ -69,16 +82,29 @@ final class Consume {
                 awaitTopic(call, cluster, printer);
             }
             warnAboutIgnoredOptions(call);
+            if (call.has("--until")) {
+                GroupReader.readUntil(call, cluster, partitions(call, cluster), initial, printer);
+                return 0;
+            }
             cluster.mechanism().ifPresent(mechanism -> properties.put("sasl.mechanism", mechanism));
         }
         if (printer.isOpen()) {
-            GroupReader.read(
-                    new Server(server.brokers(), properties),
-                    call.value("--group").orElseThrow(),
-                    topic,
-                    printer);
+            GroupReader.read(call, new Server(server.brokers(), properties), initial, printer);
         }
         return 0;
+    }
+
+    /** Rejects an invalid position. A range of rpk cannot be accepted, because 10:20 is a time of day. */
+    private static void checkPosition(String written) {
+        try {
+            Offsets.isLatest(written);
+        } catch (IllegalArgumentException invalid) {
+            if (written.matches("\\d*:(\\d+|end)")) {
+                throw new MisuseException(invalid.getMessage() + "; for a range of offsets, use "
+                        + (written.startsWith(":") ? "--from 0" : "--from ") + written.replace(":", " --until "));
+            }
+            throw invalid;
+        }
     }
 
     /**
@@ -98,7 +124,12 @@ final class Consume {
     private static void read(Invocation call, Cluster cluster, RecordPrinter printer) {
         String from = call.value("--from").orElse("earliest");
         boolean toEnd = call.has("--end");
-        Offsets.isLatest(from); // called only to reject an invalid --from before waiting for the topic
+        checkPosition(from);
+        if (call.has("--until")) {
+            String until = call.value("--until").orElseThrow();
+            print(call, TopicReader.between(cluster, () -> partitions(call, cluster), from, until), printer);
+            return;
+        }
         while (printer.isOpen()) {
             if (partitions(call, cluster).isEmpty()) {
                 if (toEnd) {
@@ -115,18 +146,23 @@ final class Consume {
             if (toEnd) {
                 return;
             }
+            if (call.words().size() > 1 && printer.isOpen()) {
+                // A new reader would print the records of the other topics again.
+                throw new CommandException("one of the topics was deleted while it was read");
+            }
         }
     }
 
-    /** Returns the partitions to read, or an empty list if the topic does not exist. */
+    /** Returns the partitions to read, or an empty list if a topic does not exist. */
     private static List<TopicPartition> partitions(Invocation call, Cluster cluster) {
-        String topic = call.word(0);
-        return Topics.exists(cluster, topic)
+        String suffix = call.value("--partition").map(number -> ":" + number).orElse("");
+        return call.words().stream().allMatch(topic -> Topics.exists(cluster, topic))
                 ? GroupChanges.partitions(
                         cluster,
-                        List.of(call.value("--partition")
-                                .map(number -> topic + ":" + number)
-                                .orElse(topic)))
+                        call.words().stream()
+                                .distinct()
+                                .map(topic -> topic + suffix)
+                                .toList())
                 : List.of();
     }
 
@@ -153,12 +189,15 @@ final class Consume {
     }
 
     private static void warnAboutIgnoredOptions(Invocation call) {
-        List<String> unused =
-                Stream.of("--from", "--partition", "--end").filter(call::has).toList();
+        List<String> unused = (call.has("--until") ? Stream.of("--from") : Stream.of("--from", "--partition", "--end"))
+                .filter(call::has)
+                .toList();
         if (!unused.isEmpty()) {
             call.err()
                     .println("A group continues from its committed offsets: " + String.join(", ", unused)
-                            + " is ignored. To move the offsets, use tailrace groups reset.");
+                            + " is ignored. To move the offsets, use tailrace groups reset."
+                            + (unused.contains("--from") ? " To choose the start of a new group, use --initial." : "")
+                            + (unused.contains("--end") ? " To stop at the end, use --until end." : ""));
         }
     }
 

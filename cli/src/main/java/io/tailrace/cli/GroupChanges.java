@@ -85,7 +85,7 @@ final class GroupChanges {
         }
     }
 
-    private static Map<TopicPartition, Long> committed(Cluster cluster, String group) {
+    static Map<TopicPartition, Long> committed(Cluster cluster, String group) {
         int node = cluster.coordinator(group);
         if (Groups.isShared(cluster, node, group)) {
             throw Groups.missing(cluster, group);

@@ -40,7 +40,7 @@ final class HttpApi {
 
     static final String USER_INFO = "basic.auth.user.info";
 
-    private static final String BEARER_TOKEN = "bearer.auth.token";
+    static final String BEARER_TOKEN = "bearer.auth.token";
     private static final String CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
     private static final byte BROKER_RESOURCE = 4;
     private static final int CONNECT_TIMEOUT_MS = 5_000;

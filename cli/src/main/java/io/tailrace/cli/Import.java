@@ -174,8 +174,9 @@ final class Import {
             throws IOException {
         count = 0;
         keyless = 0;
-        try {
+        try (ProgressLine progress = new ProgressLine(call.err())) {
             read(file, record -> {
+                progress.update(() -> "checked " + TopicEdits.count(count, "record"));
                 encoded(record, encoder).check(settings, System.currentTimeMillis(), notes);
                 keyless += record.key() == null ? 1 : 0;
                 if (count++ < PREVIEW_RECORDS) {
@@ -216,8 +217,12 @@ final class Import {
 
     private void write(FileChannel file, @Nullable RecordEncoder encoder, Appender target) throws IOException {
         OptionalInt partition = call.number("--partition");
-        try {
-            read(file, record -> target.add(simple(encoded(record, encoder)), partition));
+        try (ProgressLine progress = new ProgressLine(call.err())) {
+            read(file, record -> {
+                target.add(simple(encoded(record, encoder)), partition);
+                progress.update(() -> "wrote " + target.written() + " of " + count + " records ("
+                        + 100 * target.written() / count + " %)");
+            });
             target.send();
         } catch (CommandException error) {
             throw target.withCount(error);

@@ -79,6 +79,23 @@ final class Offsets {
         return named;
     }
 
+    /**
+     * Returns the offset before which a read of each partition stops. It is at most the last stable offset, so the read
+     * never waits for records.
+     *
+     * @param until a position as for {@link #named}; +100 counts from the start of the read, and -100 from the log's end
+     */
+    static Map<TopicPartition, Long> ends(Cluster cluster, Map<TopicPartition, Long> starts, String until) {
+        Map<TopicPartition, Long> ends = committedEnds(cluster, starts.keySet());
+        if (!isLatest(until)) {
+            Map<TopicPartition, Long> named =
+                    named(cluster, ends.keySet(), until, until.startsWith("+") ? starts : Map.of());
+            ends.keySet().retainAll(named.keySet());
+            named.forEach((partition, offset) -> ends.merge(partition, offset, Math::min));
+        }
+        return ends;
+    }
+
     /** Returns true if the text is an offset or a record count, not a time. */
     static boolean isNumber(String written) {
         return written.matches("[+-]?\\d{1,11}");

@@ -63,6 +63,9 @@ final class RecordPrinter {
         }
         if (call.has("--json")) {
             Map<String, @Nullable Object> object = json(record, key, value);
+            if (call.spec().name().equals("consume") && call.words().size() > 1) {
+                object.put("topic", record.topic());
+            }
             if (decodedKey != null || decodedValue != null) {
                 object.put("decoded", json(decodedKey, decodedValue));
             }
@@ -107,7 +110,7 @@ final class RecordPrinter {
         return parts;
     }
 
-    private static Map<String, @Nullable Object> json(
+    static Map<String, @Nullable Object> json(
             ConsumerRecord<byte[], byte[]> record, byte @Nullable [] key, byte @Nullable [] value) {
         Map<String, byte @Nullable []> headers = new LinkedHashMap<>();
         List<List<@Nullable Object>> pairs = new ArrayList<>();

@@ -4,6 +4,8 @@ package io.tailrace.cli;
 import io.tailrace.cli.parser.Invocation;
 import io.tailrace.cli.parser.MisuseException;
 import io.tailrace.cli.parser.Option;
+import io.tailrace.cli.text.ConfigReferences;
+import io.tailrace.cli.text.DidYouMean;
 import io.tailrace.cli.wire.Address;
 import io.tailrace.cli.wire.Cluster;
 import io.tailrace.cli.wire.Security;
@@ -12,7 +14,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigDef;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +85,24 @@ record Server(List<Address> brokers, Map<String, String> properties) {
         call.value("--login")
                 .ifPresent(login -> logIn(properties, login, call.environment().get(PASSWORD)));
         return new Server(Address.list(properties.getOrDefault(SERVERS, "localhost:9092")), properties);
+    }
+
+    /** Warns about each {@code -X} that no command reads. Files are not checked, because other clients share them. */
+    static void warnAboutUnusedProperties(Invocation call) {
+        if (!call.has("--property")) {
+            return;
+        }
+        Set<String> known = new TreeSet<>(
+                new ConfigDef().withClientSslSupport().withClientSaslSupport().names());
+        known.addAll(List.of(SERVERS, "security.protocol", Registry.URL, HttpApi.USER_INFO, HttpApi.BEARER_TOKEN));
+        for (String property : call.all("--property")) {
+            String name = property.substring(0, Math.max(0, property.indexOf('=')));
+            if (!name.isEmpty() && !known.contains(name) && !name.startsWith(ConfigReferences.PROVIDERS)) {
+                call.err()
+                        .println("tailrace: -X " + name + " has no effect: commands use only the properties for"
+                                + " addresses, TLS and logins" + DidYouMean.question(name, known));
+            }
+        }
     }
 
     /** Returns the brokers in the form of {@code bootstrap.servers}. */

@@ -30,7 +30,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads partitions of a topic, each in order, and waits for new records. It survives broker restarts, and starts
+ * Reads partitions, each in order, and waits for new records. It survives broker restarts, and starts
  * reading a leaderless partition as soon as it has a leader.
  */
 final class TopicReader {
@@ -55,6 +55,7 @@ final class TopicReader {
     private final boolean toEnd;
     private final Outage outage = new Outage();
     private String from;
+    private String until = "latest";
     private final Map<TopicPartition, Long> next = new TreeMap<>(Groups.BY_NAME);
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private final Set<TopicPartition> leaderless = new TreeSet<>(Groups.BY_NAME);
@@ -82,9 +83,21 @@ final class TopicReader {
 
     /** Returns a reader for the committed records of one partition in the offset range {@code [start, end)}. */
     static TopicReader between(Cluster cluster, TopicPartition partition, long start, long end) {
-        TopicReader reader = new TopicReader(cluster, () -> List.of(partition), "earliest", true);
-        reader.next.put(partition, start);
-        reader.ends.put(partition, end);
+        return between(cluster, Map.of(partition, start), Map.of(partition, end));
+    }
+
+    /** Returns a reader for one offset range in each partition. */
+    static TopicReader between(Cluster cluster, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
+        TopicReader reader = new TopicReader(cluster, () -> List.copyOf(starts.keySet()), "earliest", true);
+        reader.next.putAll(starts);
+        reader.ends.putAll(ends);
+        return reader;
+    }
+
+    /** Returns a reader between two positions that the user has typed; see {@link Offsets#ends}. */
+    static TopicReader between(Cluster cluster, Supplier<List<TopicPartition>> partitions, String from, String until) {
+        TopicReader reader = new TopicReader(cluster, partitions, from, true);
+        reader.until = until;
         return reader;
     }
 
@@ -173,7 +186,7 @@ final class TopicReader {
             checkOffsetExists(starts);
         }
         if (toEnd) {
-            Map<TopicPartition, Long> committed = Offsets.committedEnds(cluster, starts.keySet());
+            Map<TopicPartition, Long> committed = Offsets.ends(cluster, starts, until);
             starts.keySet().retainAll(committed.keySet());
             ends.putAll(committed);
         }
@@ -213,28 +226,32 @@ final class TopicReader {
 
     private void fetch(
             int leader, List<TopicPartition> partitions, int waitMs, List<ConsumerRecord<byte[], byte[]>> records) {
-        List<FetchPartition> wanted = partitions.stream()
-                .filter(next::containsKey)
-                .map(partition -> new FetchPartition()
-                        .setPartition(partition.partition())
-                        .setFetchOffset(next.getOrDefault(partition, 0L))
-                        .setPartitionMaxBytes(MAX_FETCH_BYTES))
-                .toList();
+        Map<String, FetchTopic> wanted = new TreeMap<>();
+        for (TopicPartition partition : partitions) {
+            Long offset = next.get(partition);
+            if (offset != null) {
+                wanted.computeIfAbsent(partition.topic(), topic -> new FetchTopic().setTopic(topic))
+                        .partitions()
+                        .add(new FetchPartition()
+                                .setPartition(partition.partition())
+                                .setFetchOffset(offset)
+                                .setPartitionMaxBytes(MAX_FETCH_BYTES));
+            }
+        }
         if (wanted.isEmpty()) {
             return;
         }
-        String topic = partitions.get(0).topic();
         FetchRequestData request = new FetchRequestData()
                 .setReplicaId(-1)
                 .setMaxWaitMs(waitMs)
                 .setMinBytes(1)
                 .setMaxBytes(MAX_FETCH_BYTES)
                 .setIsolationLevel(READ_COMMITTED)
-                .setTopics(List.of(new FetchTopic().setTopic(topic).setPartitions(wanted)));
+                .setTopics(List.copyOf(wanted.values()));
         FetchResponseData answer = cluster.node(leader, request, new FetchResponseData());
-        CommandException.check("topic " + topic, answer.errorCode(), null);
+        CommandException.check("topic " + String.join(", ", wanted.keySet()), answer.errorCode(), null);
         answer.responses().forEach(response -> response.partitions()
-                .forEach(data -> take(new TopicPartition(topic, data.partitionIndex()), data, records)));
+                .forEach(data -> take(new TopicPartition(response.topic(), data.partitionIndex()), data, records)));
     }
 
     private void take(TopicPartition partition, PartitionData data, List<ConsumerRecord<byte[], byte[]>> records) {

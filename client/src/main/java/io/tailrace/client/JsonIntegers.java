@@ -27,8 +27,18 @@ final class JsonIntegers extends DelegatingDeserializer {
     private static final long serialVersionUID = 1;
 
     private static final Set<Class<?>> TYPES = Set.of(
-            byte.class, Byte.class, short.class, Short.class, int.class, Integer.class, long.class, Long.class,
-            BigInteger.class, short[].class, int[].class, long[].class);
+            byte.class,
+            Byte.class,
+            short.class,
+            Short.class,
+            int.class,
+            Integer.class,
+            long.class,
+            Long.class,
+            BigInteger.class,
+            short[].class,
+            int[].class,
+            long[].class);
 
     private JsonIntegers(JsonDeserializer<?> standard) {
         super(standard);
@@ -39,7 +49,9 @@ final class JsonIntegers extends DelegatingDeserializer {
             @Override
             public JsonDeserializer<?> modifyDeserializer(
                     DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> found) {
-                return TYPES.contains(bean.getBeanClass()) && ClassUtil.isJacksonStdImpl(found) ? new JsonIntegers(found) : found;
+                return TYPES.contains(bean.getBeanClass()) && ClassUtil.isJacksonStdImpl(found)
+                        ? new JsonIntegers(found)
+                        : found;
             }
 
             @Override
@@ -73,7 +85,8 @@ final class JsonIntegers extends DelegatingDeserializer {
     }
 
     private static void check(JsonParser in) throws IOException {
-        if (in.hasToken(JsonToken.VALUE_NUMBER_FLOAT) && in.getDecimalValue().stripTrailingZeros().scale() > 0) {
+        if (in.hasToken(JsonToken.VALUE_NUMBER_FLOAT)
+                && in.getDecimalValue().stripTrailingZeros().scale() > 0) {
             throw JsonMappingException.from(in, in.getText() + " is not an integer");
         }
     }

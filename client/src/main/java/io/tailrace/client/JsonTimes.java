@@ -63,7 +63,8 @@ final class JsonTimes {
                     }
                 });
             }
-            if (reading.findNonContextualValueDeserializer(probe.constructType(type)) instanceof UnsupportedTypeDeserializer) {
+            if (reading.findNonContextualValueDeserializer(probe.constructType(type))
+                    instanceof UnsupportedTypeDeserializer) {
                 module.addDeserializer(type, new JsonDeserializer<T>() {
                     @Override
                     public T deserialize(JsonParser in, DeserializationContext context) throws IOException {

@@ -19,8 +19,8 @@ final class TolerantJson {
 
     static <T> RecordFormat<T> format(Class<T> type) {
         ObjectMapper shared = DatabindCodec.mapper();
-        return RecordFormat.of(
-                value -> mapper(shared).writeValueAsBytes(value), json -> mapper(shared).readValue(json, type));
+        return RecordFormat.of(value -> mapper(shared).writeValueAsBytes(value), json -> mapper(shared)
+                .readValue(json, type));
     }
 
     /** Returns an extended copy of the mapper. Applications may configure the mapper after they create a format. */

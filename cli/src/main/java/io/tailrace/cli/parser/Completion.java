@@ -63,7 +63,7 @@ public final class Completion {
                   case $subject in
                 CASES  esac
                   case $subject in
-                    topics | produce | consume) names=topics ;;
+                    topics | produce | consume | dead-letters) names=topics ;;
                     groups | schemas | profiles) names=$subject ;;
                   esac
                   case $previous in
@@ -112,7 +112,7 @@ public final class Completion {
                     .forEach(option -> script.append(fish("__fish_seen_subcommand_from " + spec.first(), option)));
         }
         common.forEach(option -> script.append(fish("true", option)));
-        for (String subjects : List.of("topics produce consume", "groups", "schemas", "profiles")) {
+        for (String subjects : List.of("topics produce consume dead-letters", "groups", "schemas", "profiles")) {
             script.append(
                     "complete -c tailrace -n '__fish_seen_subcommand_from %s' -a '(tailrace %s --names 2>/dev/null)'\n"
                             .formatted(subjects, subjects.replaceFirst(" .*", "")));

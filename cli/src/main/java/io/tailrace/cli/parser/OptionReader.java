@@ -86,10 +86,14 @@ final class OptionReader {
             if (isLenient) {
                 return false;
             }
+            // Any two letters are one edit apart, so only long names are worth a suggestion.
             throw new MisuseException("there is no option " + name
                     + DidYouMean.question(
                             name,
-                            known.stream().flatMap(one -> one.names().stream()).toList()));
+                            known.stream()
+                                    .flatMap(one -> one.names().stream())
+                                    .filter(it -> it.length() > 2)
+                                    .toList()));
         }
         if (option.value() == null) {
             if (value == null || value.equalsIgnoreCase("true")) {

@@ -94,7 +94,8 @@ class JsonFormatsTest {
         Contract contract = new Contract(Period.ofDays(3));
         assertThat(format.serialize("t", contract)).asString(UTF_8).isEqualTo("{\"term\":\"P3D\"}");
 
-        DatabindCodec.mapper().registerModule(new SimpleModule("terms").addSerializer(Period.class, NullSerializer.instance));
+        DatabindCodec.mapper()
+                .registerModule(new SimpleModule("terms").addSerializer(Period.class, NullSerializer.instance));
 
         assertThat(format.serialize("t", contract)).asString(UTF_8).isEqualTo("{\"term\":null}");
     }

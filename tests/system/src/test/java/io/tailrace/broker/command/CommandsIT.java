@@ -11,10 +11,12 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -96,6 +98,80 @@ class CommandsIT {
         assertThat(done("consume", "orders", "-e", "--from", "-1", "-K", ":")).containsExactly("a:four");
         assertThat(done("consume", "orders", "-e", "-p", "0")).isEmpty();
         refused(1, "has partitions 0 to 2, not 9", "consume", "orders", "-p", "9");
+    }
+
+    @Test
+    void consumeStopsBeforeAnOffsetOrATime() {
+        done("topics", "create", "days", "-p", "1", "-c", "retention.ms=-1");
+        broker.produce(5, day -> new ProducerRecord<>("days", 0, TimeUnit.DAYS.toMillis(day), null, "d" + day));
+
+        assertThat(done("consume", "days", "--from", "1", "--until", "3")).containsExactly("d1", "d2");
+        assertThat(done("consume", "days", "--from", "2", "--until", "+1")).containsExactly("d2");
+        assertThat(done("consume", "days", "--until", "-4")).containsExactly("d0");
+        assertThat(done("consume", "days", "--until", "1970-01-03T00:00Z")).containsExactly("d0", "d1");
+        assertThat(done("consume", "days", "--until", "99")).hasSize(5);
+        assertThat(done("consume", "days", "--from", "3", "--until", "1")).isEmpty();
+        refused(2, "use --from 5 --until 8", "consume", "days", "-o", "5:8");
+        refused(1, "there is no topic weeks", "consume", "weeks", "--until", "end");
+    }
+
+    @Test
+    void aGroupReadsUpToAnEndFromItsInitialPosition() {
+        done("topics", "create", "shifts", "-p", "1");
+        typed("old\n", "produce", "shifts");
+        assertThat(done("consume", "shifts", "-g", "late", "--initial", "latest", "--until", "end"))
+                .isEmpty();
+        typed("a\nb\nc\n", "produce", "shifts");
+
+        assertThat(done("consume", "shifts", "-g", "late", "--initial", "latest", "--until", "2"))
+                .containsExactly("a");
+        assertThat(done("consume", "shifts", "-g", "late", "--until", "end", "-n", "1"))
+                .containsExactly("b");
+        assertThat(done("consume", "shifts", "-g", "late", "--until", "end")).containsExactly("c");
+        try (var member = broker.stringConsumer("group.id", "late", "group.protocol", "consumer")) {
+            member.subscribe(List.of("shifts"));
+            await().until(() -> member.poll(Duration.ofMillis(50)).isEmpty()
+                    && !member.assignment().isEmpty());
+            refused(1, "has active members", "consume", "shifts", "-g", "late", "--until", "end");
+        }
+    }
+
+    @Test
+    void consumeReadsSeveralTopics() {
+        done("topics", "create", "north", "south", "-p", "1", "-c", "retention.ms=-1");
+        broker.produce(1, i -> new ProducerRecord<>("north", 0, 1L, null, "old"));
+        typed("n\n", "produce", "north");
+        typed("s\n", "produce", "south");
+
+        assertThat(done("consume", "north", "south", "-e", "-f", "%t %s\\n"))
+                .containsExactlyInAnyOrder("north old", "north n", "south s");
+        assertThat(done("consume", "north", "south", "-n", "3", "--json"))
+                .anyMatch(line -> line.contains("\"topic\":\"south\""));
+        assertThat(done("consume", "north", "south", "-g", "poles", "--initial", "1d", "-n", "2"))
+                .containsExactlyInAnyOrder("n", "s");
+        refused(1, "there is no topic west", "consume", "north", "west");
+    }
+
+    @Test
+    void theWordsOfOtherToolsGetUsefulHints() {
+        refused(2, "use tailrace consume TOPIC", "topic", "consume", "t", "-n", "1");
+        refused(2, "use tailrace produce TOPIC", "topic", "produce", "t");
+        refused(2, "--partitions TOTAL", "topics", "add-partitions", "t", "-n", "2");
+        refused(2, "there is no option -z (see", "produce", "t", "-z", "lz4");
+
+        TypedLine listed = run(
+                new byte[0],
+                "topics",
+                "-X",
+                "lingr.ms=4",
+                "-X",
+                "sasl.mechanisms=PLAIN",
+                "-X",
+                "ssl.truststore.type=PEM");
+        assertThat(listed.code()).isZero();
+        assertThat(listed.complaints())
+                .contains("lingr.ms has no effect", "did you mean sasl.mechanism?")
+                .hasLineCount(2);
     }
 
     @Test

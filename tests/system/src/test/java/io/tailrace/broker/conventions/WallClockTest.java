@@ -29,6 +29,7 @@ final class WallClockTest {
             "puts a timestamp on a record, an event or a report",
             """
             AuditEvent.java AuditLog.java Audience.java BenchCommand.java BrokerLock.java DebugBundle.java
+            DeadLetterRecords.java DeadLetterSender.java
             HealthMonitor.java PeerBench.java StatusCommand.java InMemoryBroker.java
             InMemoryRegistry.java JsonRecords.java LagSampler.java MarkerWriter.java MemoryPartition.java
             NodeHistory.java NodeMetadata.java Produce.java Producer.java Publisher.java S3Store.java SchemaWriter.java

@@ -137,7 +137,9 @@ class ShareRetriesIT {
         assertThat(letters).hasSize(2);
         assertThat(letters.get(0).value()).asString().isEqualTo("v1");
         assertThat(letters.get(0).key()).asString().isEqualTo("k1");
-        assertThat(letters.get(0).timestamp()).as("retention counts from the failure").isGreaterThan(1_003);
+        assertThat(letters.get(0).timestamp())
+                .as("retention counts from the failure")
+                .isGreaterThan(1_003);
         assertThat(headers(letters.get(0)))
                 .isEqualTo(Map.of(
                         "trace",

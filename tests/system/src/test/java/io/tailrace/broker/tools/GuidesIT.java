@@ -16,6 +16,7 @@ final class GuidesIT {
         "operations/backup.md,         Back up a node and restore it",
         "reference/commands.md,        Write and read a record",
         "reference/metrics.md,         Read the lag of a group",
+        "guides/dead-letters.md,       Send a dead letter back",
         "guides/migration.md,          Move a topic and its group",
         "guides/schema-registry.md,    Write and read records with a schema",
         "operations/security.md,       Expose a broker safely",
