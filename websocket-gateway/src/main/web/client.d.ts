@@ -29,7 +29,7 @@ export interface Decoded {
 /** A record of a subscription. `subscribe<Order>('orders')` sets the type of `json`, without a check at run time. */
 export interface JsonRecord<T = any> extends TailraceRecord {
   /**
-   * The value, parsed when it is asked for; null if there is none. Throws a TailraceError if the value is neither JSON nor decoded by a schema. In decoded
+   * The parsed value; null if there is none. Throws a TailraceError if the value is neither JSON nor decoded by a schema. In decoded
    * values, whole numbers beyond Number.MAX_SAFE_INTEGER are strings.
    */
   readonly json: T;
@@ -116,7 +116,7 @@ export interface SubscribeOptions {
   /** "latest-per-key" delivers only the last record of each key within a read. "sample" reads new records only every `everyMs`. */
   mode?: 'all' | 'latest-per-key' | 'sample';
   everyMs?: number;
-  /** How much the server may send ahead of the application. Default: 1000 records, 1 MiB. A single record may be larger. */
+  /** How much the server may send ahead of the application. By default it adapts to the link, up to 1000 records and 1 MiB. A single record may be larger. */
   window?: { records: number; bytes: number };
   /** Lists this client as a member of the topic, or of the key in `filter`, while the subscription is open: see `presence`. */
   presence?: { data?: { [field: string]: unknown } };
@@ -145,6 +145,26 @@ export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<
    * committed automatically, up to the last processed record: one counts as processed when the next is requested.
    */
   commit(): Promise<void>;
+}
+
+export interface TableOptions extends Pick<SubscribeOptions, 'partitions' | 'window' | 'decode' | 'signal'> {
+  /** A key is a row while its newest record matches. */
+  filter?: Filter;
+  /** The least time between two rounds of changes. The last value of a key always comes. */
+  everyMs?: number;
+  onEvent?: (event: { type: 'open' | 'reconnecting' }) => void;
+}
+
+/** Yields all rows when the snapshot is complete, and after each change of rows or state. Changes between two iterations are merged. */
+export interface Table<T = any> extends AsyncIterableIterator<JsonRecord<T>[]>, AsyncDisposable {
+  /** The newest record of each key. The one that changed last is at the end. */
+  readonly rows: JsonRecord<T>[];
+  readonly size: number;
+  /** The rows are current only while the state is "live". */
+  readonly state: 'connecting' | 'live' | 'reconnecting' | 'failed' | 'closed';
+  /** True if rows can be missing or outdated, as while a partition is offline. */
+  readonly partial: boolean;
+  get(key: NonNullable<PublishOptions['key']>): JsonRecord<T> | undefined;
 }
 
 /**
@@ -218,7 +238,7 @@ export interface Presence extends AsyncIterableIterator<Member[]>, AsyncDisposab
   readonly more: number;
   /** Replaces this client's data, of at most 1 KiB, or makes it a member. The data also applies after a reconnect. */
   update(data: { [field: string]: unknown }): void;
-  /** Sends a signal of at most 1 KiB; this needs the permission to write the key. Returns false, and drops it, if there is no WebSocket now. */
+  /** Sends a signal of at most 1 KiB; this needs the permission to write the key. Returns false, and drops it, if the connection cannot carry it now. */
   send(data: { [field: string]: unknown }): boolean;
 }
 
@@ -235,6 +255,8 @@ export interface PublishOptions {
   partition?: number;
   /** Milliseconds since 1970; the default is the time of writing. Clients with a token of the cluster cannot set it. */
   timestamp?: number;
+  /** Rejects the call with the signal's reason. A record that was not yet sent is not written; one that was sent may still be. */
+  signal?: AbortSignal;
   /**
    * Called with the reason when the write is delayed, as when the partition has no leader. The client retries; `publish` settles when the
    * record is written or rejected.
@@ -242,7 +264,7 @@ export interface PublishOptions {
   onWait?: (why: { partition: number; text: string }) => void;
 }
 
-/** A client is "idle" while it has nothing to read or write, and "failed" after the server or the token function has rejected it. */
+/** A client is "idle" while it has nothing to read or write, and "failed" after a logout, or after the server or the token function has rejected it. */
 export type ConnectionState = 'idle' | 'connecting' | 'connected' | 'reconnecting' | 'failed' | 'closed';
 
 export interface StreamMessages<T = any> {
@@ -269,11 +291,15 @@ export interface Gateway {
   readonly state: ConnectionState;
   /** Calls the listener after each change of `state`, until the returned function is called. */
   onState(listener: (state: ConnectionState) => void): () => void;
+  /** Calls the listener after a change of user, a logout and a new login or token, until the returned function is called. */
+  onLogin(listener: (event: { type: 'user-changed' | 'logged-out' | 'refreshed' }) => void): () => void;
   /** Returns the newest record of a key, or null if there is none. A deleted key can have a record whose value is null. */
   get<T = any>(topic: string, key: NonNullable<PublishOptions['key']>): Promise<JsonRecord<T> | null>;
   /** Returns one key of a topic with `durable.streams.enable=true`, as a stream of JSON messages. */
   stream<T = any>(topic: string, name: string): DurableStream<T>;
   subscribe<T = any>(topic: string, options?: SubscribeOptions): Subscription<T>;
+  /** Returns the newest record of each key, and keeps them current. */
+  table<T = any>(topic: string, options?: TableOptions): Table<T>;
   /** Delivers each record to one member of the group, and delivers it again unless it is accepted. */
   share<T = any>(topic: string, options: ShareOptions): AsyncIterableIterator<SharedRecord<T>> & AsyncDisposable;
   /** Which pages and programs are subscribed to a topic or key, in the whole cluster. */
@@ -289,9 +315,13 @@ export interface Gateway {
 export interface Connection extends Gateway, Disposable {
   /**
    * Passes a new token to the server: the given one, which replaces the option `token`, or else the next one of the token function. Resolves
-   * when later calls use it. Subscriptions that it does not cover end with "not-authorized".
+   * when later calls use it. Subscriptions that it does not cover end with "not-authorized". Failed hooks start again.
+   *
+   * If the token is another user's, all pending calls fail with "user-changed", and hooks start again with empty views.
    */
   refreshToken(token?: ConnectOptions['token']): Promise<void>;
+  /** Fails all pending and later calls with "logged-out", and empties the views of hooks. `refreshToken` logs in again. */
+  logout(): void;
   close(): void;
 }
 

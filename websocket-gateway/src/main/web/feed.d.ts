@@ -1,23 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Gateway, JsonRecord, Member, Presence, PresenceOptions, SubscribeOptions } from './client.js';
+import type { Gateway, JsonRecord, Member, Presence, PresenceOptions, SubscribeOptions, TableOptions } from './client.js';
+
+/** An application's wrapper of a client needs only the methods that it had in earlier releases. */
+export type HookClient = Omit<Gateway, 'table' | 'onLogin'> & Partial<Gateway>;
+
+/** In a view, `json` and `keyJson` never throw. They are undefined for what is not JSON. */
+export interface ViewRecord<T = any> extends JsonRecord<T> {
+  /** Why the value has no `json`. */
+  readonly error?: Error;
+}
 
 export interface TopicOptions extends Omit<SubscribeOptions, 'signal'> {
   /** The gateway that client.js came from, if not given. */
-  client?: Gateway;
+  client?: HookClient;
   /** The maximum number of records in the list; the oldest are dropped. Default: 100, or all keys with `mode` "latest-per-key" or "sample". */
   limit?: number;
+  /**
+   * True leaves out records whose value is not JSON, or is null. A function also leaves out those for which it throws or returns a falsy value;
+   * it runs once for each record. Default: true in `useTable` and with `onUnreadable`, else false.
+   */
+  json?: boolean | ((value: any) => unknown);
+  /** Called once for each record that `json` leaves out, except for tombstones. */
+  onUnreadable?: (record: ViewRecord<unknown>, error: Error) => void;
+}
+
+export interface TableHookOptions extends Omit<TableOptions, 'signal'>, Pick<TopicOptions, 'client' | 'limit' | 'json' | 'onUnreadable'> {}
+
+export interface TableView<T> extends Omit<TopicView<T>, 'records'>, Pick<TopicProgress, 'loading' | 'partial' | 'unreadable'> {
+  /** The newest record of each key. The one that changed last is at the end. */
+  rows: ViewRecord<T>[];
 }
 
 /**
- * The state is "connecting" until the history has arrived. After "failed", with the reason in `error`, and after "closed", when the program has
- * closed the client, no more records come.
+ * The state is "connecting" until the history has arrived, and "reconnecting" until the view has caught up after a break.
+ * After "failed", with the reason in `error`, and after "closed", when the program has closed the client, no more records come.
  */
 export type TopicState = 'connecting' | 'live' | 'reconnecting' | 'failed' | 'closed';
 
 export interface TopicView<T> {
   /** The oldest first. With `mode` "latest-per-key" or "sample", one for each key. */
-  records: JsonRecord<T>[];
+  records: ViewRecord<T>[];
   state: TopicState;
   error: Error | undefined;
 }
@@ -25,8 +48,10 @@ export interface TopicView<T> {
 export interface TopicProgress {
   /** True until the records that `from` asks for are in the list, or the subscription has ended. */
   loading: boolean;
-  /** True if records can be missing: a partition is offline, or the search for `from: { last }` was incomplete. */
+  /** True if records can be missing: a partition is offline, retention has deleted unread records, or the search for `from: { last }` was incomplete. */
   partial: boolean;
+  /** The number of records that the option `json` leaves out of the view. */
+  unreadable: number;
   /** True if `loadOlder` can add records. That needs `from: { last }`, and `mode` "all". */
   hasOlder: boolean;
   loadingOlder: boolean;
@@ -43,7 +68,7 @@ export interface TopicActions {
 
 export interface MembersOptions extends Omit<PresenceOptions, 'signal'> {
   /** The gateway that client.js came from, if not given. */
-  client?: Gateway;
+  client?: HookClient;
 }
 
 export interface MembersView {
@@ -56,4 +81,4 @@ export interface MembersView {
   error: Error | undefined;
 }
 
-export type MembersActions = Pick<Presence, 'send'>;
+export type MembersActions = Pick<Presence, 'send'> & Pick<TopicActions, 'retry'>;

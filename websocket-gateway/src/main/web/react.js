@@ -3,44 +3,35 @@
 
 import { useCallback, useEffect, useMemo, useRef, useState, useSyncExternalStore } from 'react';
 import { tailrace } from './client.js';
-import { NO_MEMBERS, START, follow, followMembers } from './feed.js';
+import { NO_MEMBERS, START, follow, followMembers, tableOptions } from './feed.js';
 
-/** The newest records of a topic. The subscription lives as long as the component, and begins anew when topic or options change. */
-export function useTopic(topic, { client = tailrace, onEvent, onGap, ...options } = {}) {
-  const [{ view, of }, setView] = useState({ view: START });
-  const [attempt, setAttempt] = useState(0);
-  const retry = useCallback(() => setAttempt((it) => it + 1), []);
-  const callbacks = useLatest({ onEvent, onGap });
-  const feed = useRef(undefined);
+/** The newest records of a topic. The subscription lives as long as the component, and begins anew when client, topic or options change. */
+export function useTopic(topic, { client = tailrace, ...options } = {}) {
+  const [view, feed] = useFeed(START, client, topic, options, (own, show) => {
+    const stop = follow(client, topic, own, show);
+    return { ...stop, stop };
+  });
+  const retry = useCallback(() => feed.current?.retry(), []);
   const loadOlder = useCallback(async (count) => feed.current?.loadOlder(count), []);
-  // Options are a new object at each rendering, so their content counts.
-  const wish = JSON.stringify([topic, options, Boolean(onGap), attempt]);
-  useEffect(() => {
-    if (!topic) return undefined;
-    const calls = { onEvent: (event) => callbacks.current.onEvent?.(event), ...(onGap && { onGap: (gap) => callbacks.current.onGap?.(gap) }) };
-    feed.current = follow(client, topic, { ...options, ...calls }, (next) => setView({ view: next, of: wish }));
-    return feed.current;
-  }, [client, wish]);
-  const current = of === wish ? view : START;
-  return useMemo(() => ({ ...current, retry, loadOlder }), [current, retry, loadOlder]);
+  return useMemo(() => ({ ...view, retry, loadOlder }), [view, retry, loadOlder]);
+}
+
+/** The newest record of each key that matches the filter. */
+export function useTable(topic, options = {}) {
+  const view = useTopic(topic, tableOptions(options));
+  return useMemo(() => {
+    const { records: rows, state, error, loading, partial, unreadable, retry } = view;
+    return { rows, state, error, loading, partial, unreadable, retry };
+  }, [view]);
 }
 
 /** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */
-export function usePresence(topic, { client = tailrace, data, onEvent, onSignal, ...options } = {}) {
-  const [{ view, of }, setView] = useState({ view: NO_MEMBERS });
-  const callbacks = useLatest({ onEvent, onSignal });
-  const room = useRef(undefined);
-  const wish = JSON.stringify([topic, options, data !== undefined, Boolean(onSignal)]);
-  useEffect(() => {
-    if (!topic) return undefined;
-    const calls = { onEvent: (event) => callbacks.current.onEvent?.(event), ...(onSignal && { onSignal: (signal) => callbacks.current.onSignal?.(signal) }) };
-    room.current = followMembers(client, topic, { ...options, ...calls, data }, (next) => setView({ view: next, of: wish }));
-    return room.current.stop;
-  }, [client, wish]);
-  useEffect(() => room.current?.setData(data));
+export function usePresence(topic, { client = tailrace, data, ...options } = {}) {
+  const [view, room] = useFeed(NO_MEMBERS, client, topic, { ...options, data: data !== undefined }, (own, show) => followMembers(client, topic, { ...own, data }, show));
+  useEffect(() => void room.current?.setData(data));
   const send = useCallback((signal) => room.current?.send(signal) ?? false, []);
-  const current = of === wish ? view : NO_MEMBERS;
-  return useMemo(() => ({ ...current, send }), [current, send]);
+  const retry = useCallback(() => room.current?.retry(), []);
+  return useMemo(() => ({ ...view, send, retry }), [view, send, retry]);
 }
 
 /** The state of a client's connection. */
@@ -49,11 +40,27 @@ export function useConnectionState(client = tailrace) {
   return useSyncExternalStore(subscribe, () => client.state, () => 'idle');
 }
 
-/** Returns a ref with the value of the last rendering, so that a new callback does not restart a subscription. */
-function useLatest(value) {
-  const ref = useRef(value);
+/** Returns the view of a feed, and a ref with the feed. A view of another client, topic or options is never returned. */
+function useFeed(start, client, topic, options, open) {
+  const [shown, setShown] = useState(undefined);
+  const feed = useRef(undefined);
+  // The feed calls the functions of the last rendering, so that a new function does not restart it.
+  const latest = useRef(options);
   useEffect(() => {
-    ref.current = value;
+    latest.current = options;
   });
-  return ref;
+  const functions = Object.keys(options).filter((name) => name !== 'onEvent' && typeof options[name] === 'function');
+  // Options are a new object at each rendering, so their content counts.
+  const wish = JSON.stringify([topic, options, functions]);
+  useEffect(() => {
+    if (!topic) return undefined;
+    const calls = Object.fromEntries(['onEvent', ...functions].map((name) => [name, (...given) => latest.current[name]?.(...given)]));
+    const opened = (feed.current = open({ ...options, ...calls }, (view) => setShown({ view, client, wish })));
+    return () => {
+      feed.current = undefined;
+      opened.stop();
+      setShown(undefined); // the user may change before the component asks for the same again
+    };
+  }, [client, wish]);
+  return [shown?.client === client && shown.wish === wish ? shown.view : start, feed];
 }

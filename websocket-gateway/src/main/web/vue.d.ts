@@ -2,9 +2,9 @@
 
 import type { MaybeRefOrGetter, ShallowRef } from 'vue';
 import type { ConnectionState, Gateway } from './client.js';
-import type { MembersActions, MembersOptions, MembersView, TopicActions, TopicOptions, TopicProgress, TopicView } from './feed.js';
+import type { MembersActions, MembersOptions, MembersView, TableHookOptions, TableView, TopicActions, TopicOptions, TopicProgress, TopicView } from './feed.js';
 
-export type { MembersOptions, MembersView, TopicOptions, TopicState, TopicView } from './feed.js';
+export type { MembersOptions, MembersView, TableHookOptions, TableView, TopicOptions, TopicState, TopicView, ViewRecord } from './feed.js';
 
 type Refs<View> = { [field in keyof View]: Readonly<ShallowRef<View[field]>> };
 
@@ -16,6 +16,12 @@ export function useTopic<T = any>(
   topic: MaybeRefOrGetter<string | null | undefined>,
   options?: MaybeRefOrGetter<TopicOptions>,
 ): Refs<TopicView<T> & TopicProgress> & TopicActions;
+
+/** The newest record of each matching key: `const { rows, state } = useTable<Order>('orders', { filter: { json: { status: 'open' } } })`. */
+export function useTable<T = any>(
+  topic: MaybeRefOrGetter<string | null | undefined>,
+  options?: MaybeRefOrGetter<TableHookOptions>,
+): Refs<TableView<T>> & Pick<TopicActions, 'retry'>;
 
 /** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */
 export function usePresence(

@@ -3,16 +3,15 @@
 
 import { getCurrentInstance, onMounted, shallowRef, toRaw, toValue, watch, watchEffect } from 'vue';
 import { tailrace } from './client.js';
-import { NO_MEMBERS, START, follow, followMembers } from './feed.js';
+import { NO_MEMBERS, START, follow, followMembers, tableOptions } from './feed.js';
 
-/** The newest records of a topic. The subscription lives as long as the component, and begins anew when topic or options change. Both can be refs or getters. */
+/** The newest records of a topic. The subscription lives as long as the component, and begins anew when client, topic or options change. Topic and options can be refs or getters. */
 export function useTopic(topic, options = {}) {
   const { refs, show } = refsOf(START);
-  const attempt = shallowRef(0);
   let feed;
   whenMounted(() =>
     watch(
-      () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined }, attempt.value]),
+      [() => toValue(options).client, () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined }])],
       (wish, before, onCleanup) => {
         show(START);
         const { client = tailrace, ...own } = toValue(options);
@@ -21,7 +20,13 @@ export function useTopic(topic, options = {}) {
       },
       { immediate: true },
     ));
-  return { ...refs, retry: () => void attempt.value++, loadOlder: async (count) => feed?.loadOlder(count) };
+  return { ...refs, retry: () => feed?.retry(), loadOlder: async (count) => feed?.loadOlder(count) };
+}
+
+/** The newest record of each key that matches the filter. */
+export function useTable(topic, options = {}) {
+  const { records: rows, state, error, loading, partial, unreadable, retry } = useTopic(topic, () => tableOptions(toValue(options)));
+  return { rows, state, error, loading, partial, unreadable, retry };
 }
 
 /** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */
@@ -30,7 +35,7 @@ export function usePresence(topic, options = {}) {
   let room;
   whenMounted(() => {
     watch(
-      () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined, data: toValue(options).data !== undefined }]),
+      [() => toValue(options).client, () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined, data: toValue(options).data !== undefined }])],
       (wish, before, onCleanup) => {
         show(NO_MEMBERS);
         const { client = tailrace, ...own } = toValue(options);
@@ -42,7 +47,7 @@ export function usePresence(topic, options = {}) {
     // Runs after the watcher above, so that the data for a new room does not reach the old one.
     watch(() => JSON.stringify(toValue(options).data), () => room?.setData(toValue(options).data), { flush: 'post' });
   });
-  return { ...refs, send: (signal) => room?.send(signal) ?? false };
+  return { ...refs, send: (signal) => room?.send(signal) ?? false, retry: () => room?.retry() };
 }
 
 /** The state of a client's connection. */

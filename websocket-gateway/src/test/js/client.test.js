@@ -38,7 +38,7 @@ test('a mistyped option of presence, and data that has no JSON, are named', asyn
   client.close();
 });
 
-test('a value is parsed when a program asks for it', async () => {
+test('a value that is not JSON throws only when a program asks for its json', async () => {
   const values = ['{"total":12}', 'hello', null, { base64: '/w==' }];
   const records = values.map((value, offset) => ({ offset, timestamp: 1, key: 'a', value }));
   const { client } = serverThat((frame) => frame.type === 'sub' && { type: 'data', id: frame.id, partition: 3, token: 't', bytes: 4, records });
@@ -46,7 +46,7 @@ test('a value is parsed when a program asks for it', async () => {
   const { value: first } = await orders.next();
   assert.equal(first.json.total, 12);
   assert.equal(first.json, first.json);
-  assert.deepEqual({ ...first }, { offset: 0, timestamp: 1, key: 'a', value: '{"total":12}', headers: [], partition: 3 });
+  assert.deepEqual({ ...first }, { offset: 0, timestamp: 1, key: 'a', value: '{"total":12}', headers: [], partition: 3, json: { total: 12 } });
   assert.throws(() => (first.json = 1), TypeError);
   const { value: text } = await orders.next();
   assert.throws(() => text.json, { code: 'invalid-record', message: /record 1 in partition 3 is not JSON/ });

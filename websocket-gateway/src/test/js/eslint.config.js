@@ -3,7 +3,7 @@
 
 const BROWSER = ['AbortController', 'AbortSignal', 'Blob', 'CompressionStream', 'DOMParser', 'DecompressionStream', 'IntersectionObserver', 'Intl', 'MutationObserver', 'Node', 'ResizeObserver', 'Response', 'SVGElement', 'TextDecoder', 'TextDecoderStream',
   'TextEncoder', 'URL', 'URLSearchParams', 'addEventListener', 'atob', 'btoa', 'clearInterval', 'clearTimeout', 'console', 'crypto', 'document', 'fetch', 'getSelection', 'history', 'innerHeight', 'localStorage', 'sessionStorage',
-  'location', 'matchMedia', 'navigator', 'performance', 'queueMicrotask', 'removeEventListener', 'requestAnimationFrame', 'scrollTo', 'scrollY', 'setInterval', 'setTimeout', 'process', 'Buffer'];
+  'location', 'matchMedia', 'navigator', 'performance', 'queueMicrotask', 'removeEventListener', 'requestAnimationFrame', 'scrollTo', 'scrollY', 'setInterval', 'setTimeout', 'structuredClone', 'process', 'Buffer'];
 
 export default [
   { ignores: ['**/node_modules/**', '**/.checked/**'] },

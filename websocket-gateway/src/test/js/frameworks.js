@@ -55,3 +55,23 @@ export const FRAMEWORKS = {
     }));
   },
 };
+
+/** Each runs `use(hooks, options)`, and returns its current result, a setter for the options, and a function that unmounts it. */
+export const SINGLE_HOOKS = {
+  React(use, first) {
+    globalThis.window = { HTMLIFrameElement: class {} };
+    const root = createRoot({ nodeType: 1, tagName: 'DIV', ownerDocument: null, addEventListener() {} });
+    const it = { stop: () => root.unmount(), set: (options) => root.render(createElement(Page, { options })) };
+    function Page({ options }) {
+      it.result = use(inReact, options);
+      return null;
+    }
+    it.set(first);
+    return it;
+  },
+  Vue(use, first) {
+    const scope = effectScope();
+    const options = shallowRef(first);
+    return { result: scope.run(() => use(inVue, options)), set: (next) => (options.value = next), stop: () => scope.stop() };
+  },
+};

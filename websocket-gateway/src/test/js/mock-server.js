@@ -53,3 +53,26 @@ export async function until(condition) {
 export function push(socket, frame) {
   socket.onmessage({ data: JSON.stringify(frame) });
 }
+
+/** Returns a client that ends with the test. Its server only welcomes it and records its frames; `say` responds to the newest opening frame. */
+export function scripted(t, welcome = () => ({ features: ['presence', 'signals', 'table'] }), options = {}) {
+  const frames = [];
+  const { client, sockets } = serverThat((frame) => void frames.push(frame), welcome, options);
+  t.after(() => client.close());
+  const sent = (...types) => frames.filter((it) => types.includes(it.type));
+  const openings = () => sent('sub', 'table', 'watch');
+  return {
+    client,
+    sockets,
+    sent,
+    say: (frame) => push(sockets.at(-1), { id: openings().at(-1)?.id, ...frame }),
+    /** Waits for the opening frame with this number, counted from 1. */
+    opening: (number) => until(() => openings().length >= number).then(() => openings()[number - 1]),
+  };
+}
+
+/** Returns a "rows" frame with the entries of an object. A value is also its row's offset and time. */
+export function rowsFrame(values, fields) {
+  const rows = Object.entries(values).map(([key, value]) => ({ partition: 0, offset: value, timestamp: value, key, value: String(value) }));
+  return { type: 'rows', rows, removed: [], bytes: 1, state: 'live', token: 't', ...fields };
+}

@@ -148,3 +148,24 @@ test('an HTTP request also goes to the next node if the first is silent, and lat
   assert.equal(await nodes.client.get('t', 'k'), null);
   assert.deepEqual(asked, ['a', 'b', 'b']);
 });
+
+test('a long record gets the time that it takes on a slow link', async (t) => {
+  const nodes = cluster(t, 'ws://1');
+  await nodes.subscribe();
+  nodes.delayMs = 75_000;
+  const written = nodes.client.publish('t', 'x'.repeat(600_000));
+  await nodes.pass(76_000);
+  assert.equal(nodes.sent('pub').length, 1);
+  assert.deepEqual(await written, { partition: 0, offset: 1 });
+});
+
+test('after a timeout the next connection waits longer, so that a long message can arrive', async (t) => {
+  const nodes = cluster(t, 'ws://1');
+  await nodes.subscribe();
+  nodes.silent.add(1);
+  await nodes.pass(56_000);
+  nodes.delayMs = 75_000;
+  await nodes.pass(85_000);
+  assert.deepEqual(nodes.sent('sub').map((it) => it.node), [1, 2]);
+  assert.equal(nodes.client.state, 'connected');
+});

@@ -2,8 +2,8 @@
 // What the types promise: that client.js is what client.d.ts says, and that programs like these compile.
 
 import * as declared from '../../main/web/client.js';
-import { useConnectionState, usePresence, useTopic } from '../../main/web/react.js';
-import { usePresence as usePresenceInVue, useTopic as useTopicInVue } from '../../main/web/vue.js';
+import { useConnectionState, usePresence, useTable, useTopic } from '../../main/web/react.js';
+import { usePresence as usePresenceInVue, useTable as useTableInVue, useTopic as useTopicInVue } from '../../main/web/vue.js';
 import * as written from './.checked/client.js'; // a copy without declarations beside it
 
 export const same: typeof declared = written;
@@ -49,6 +49,17 @@ export function Room(): string {
   return `${members[0].user} ${send({ x: 1 })} ${loading} ${useConnectionState()} ${usePresenceInVue('chat').more.value.toFixed()}`;
 }
 
+export async function tables(client: declared.Connection): Promise<number | undefined> {
+  await using table = client.table<Order>('orders', { filter: { json: { status: 'open' } } });
+  for await (const rows of table) if (table.state === 'live') return (table.get('mira') ?? rows[0]).json.total;
+  await client.publish('orders', null, { key: 'mira', signal: AbortSignal.timeout(5000) });
+  client.onLogin(({ type }) => type === 'user-changed' && client.logout());
+  const { rows, unreadable } = useTable<Order>('orders', { client, json: (it) => it.total > 0, onUnreadable: ({ offset }, { message }) => offset + message });
+  return rows[0].json.total + unreadable + useTableInVue<Order>('orders').rows.value[0].json.total;
+}
+
+// @ts-expect-error a table has no start
+useTable('orders', { from: 'earliest' });
 // @ts-expect-error a mistyped option
 declared.tailrace.subscribe('orders', { fromm: 'earliest' });
 // @ts-expect-error a time is a number

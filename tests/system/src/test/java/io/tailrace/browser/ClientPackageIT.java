@@ -150,7 +150,9 @@ final class ClientPackageIT {
         Path project = dir.resolve("project");
         Files.writeString(project.resolve("page.js"), LISTS.formatted(node.httpPort()));
         inABundledPage(project, browser -> {
-            browser.until("live lists", () -> browser.count(".live") == 2 && browser.number("open") == 2);
+            browser.until(
+                    "live lists that share a subscription",
+                    () -> browser.count(".live") == 2 && browser.number("open") == 1);
             write("lists", 0, 5, "{\"number\":%d}");
             browser.until("the newest records", () -> browser.shows("2,3,4 2,3,4"));
             browser.run("chooseInReact('not/a/topic'); chooseInVue('not/a/topic')");

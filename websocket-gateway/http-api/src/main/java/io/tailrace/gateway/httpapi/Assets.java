@@ -106,7 +106,7 @@ public final class Assets {
 
     private static final String REVALIDATE = "no-cache";
 
-    /** The files of the browser client. */
+    /** The files of the browser client. Each script includes the modules that it imports from folders. */
     private static final List<String> CLIENT = List.of(
             "client.js",
             "client.d.ts",
@@ -144,7 +144,7 @@ public final class Assets {
     private static Contents readAll() throws IOException {
         Map<String, Asset> assets = new TreeMap<>();
         for (String name : CLIENT) {
-            assets.put("/" + name, asset(name));
+            assets.put("/" + name, name.endsWith(".js") ? linked(name) : asset(name));
         }
         for (String name : DESCRIPTIONS) {
             assets.put("/" + name, asset(name));
@@ -163,6 +163,13 @@ public final class Assets {
     /** Returns the paths at which the files are served. */
     Set<String> paths() throws IOException {
         return contents().byPath.keySet();
+    }
+
+    private static Asset linked(String name) throws IOException {
+        return asset(
+                name,
+                ModuleLinker.link(name, module -> new String(read(module), UTF_8))
+                        .getBytes(UTF_8));
     }
 
     private static Asset asset(String name) throws IOException {

@@ -1,0 +1,346 @@
+// SPDX-License-Identifier: Apache-2.0
+// Keeps one socket open while the client has work: dials, reconnects, and falls back to HTTP.
+
+import { TailraceError, closed, errorOf } from './errors.js';
+import { Handshake } from './handshake.js';
+import { Listeners } from './listeners.js';
+import { CHECK_MS, Liveness } from './liveness.js';
+import { NodeWatch } from './node-watch.js';
+import { HEAD_START_MS, MIN_BACKOFF_MS, OPEN_MS, backoffMs } from './timing.js';
+
+const IDLE_MS = 5_000;
+
+/** After a failover, this many connection attempts have a short timeout, as a load balancer may still choose the silent node. */
+const QUICK_ATTEMPTS = 2;
+
+/** The close code for a page of an origin that the server does not allow. */
+const STRANGER = 4403;
+
+/** The close code for an unknown or expired token. */
+const UNKNOWN_VISITOR = 4401;
+
+/** After this many failed attempts without any connection, the client logs a message. */
+const HOPEFUL_ATTEMPTS = 4;
+
+/**
+ * Rounds without a WebSocket after which the client tries the HTTP fallback; one round if it had no WebSocket before. With unacknowledged
+ * records it waits longer, as an older node detects duplicates only over a WebSocket.
+ */
+const PATIENT_ROUNDS = 3;
+const ROUNDS_FOR_RECORDS = 8;
+
+/**
+ * @typedef {'idle' | 'connecting' | 'connected' | 'reconnecting' | 'failed' | 'closed'} State
+ * @typedef {{ WebSocket: any, loadFallback: () => Promise<{ EventSocket: any }> }} Transports
+ *
+ * @typedef {object} ConnectionOwner
+ * @property {() => { isBusy: boolean, awaitsResponse: boolean, bytesInFlight: number }} load
+ * @property {() => object} hello returns the fields of a connection's first frame
+ * @property {(welcome: any) => void} onOpen
+ * @property {(frame: any) => boolean} onFrame returns false if no call waits for the frame
+ * @property {() => void} onLost
+ * @property {(error: Error) => void} onFailed the connection does not come back by itself
+ */
+
+export class Connection {
+  /** @type {State} */
+  state = 'idle';
+  /** @type {Listeners<State>} */
+  stateListeners = new Listeners();
+  isOpen = false;
+  limits;
+  /** What this node can do beyond the first release. @type {string[]} */
+  features = [];
+  /** The time from "hello" to "welcome", when nothing else was in flight. */
+  roundTripMs = 0;
+  #addresses;
+  #transports;
+  #login;
+  #owner;
+  #handshake;
+  #liveness = new Liveness();
+  #socket = null;
+  #attempt = 0;
+  #helloSentAt = 0;
+  /** The id of the connection's node, if other nodes can be asked about it. */
+  #node;
+  #watch;
+  /** The timeouts of the next connection attempts, where they differ from OPEN_MS. */
+  #openTimeouts = [];
+  /** The class of the fallback connection, while WebSockets are blocked. */
+  #detour;
+  /** True if the last open connection was a WebSocket. */
+  #hadWebSocket = false;
+  #timer;
+  #pinger;
+  #idle;
+  /** The server's last error that belongs to no request. */
+  #refusal;
+  #pageListeners = {
+    online: () => this.#hurry(),
+    pageshow: () => this.#hurry(),
+    // Browsers keep a page and its connection in the back/forward cache, where other members would wait for its partitions and locks. Its timers
+    // are suspended until it is shown again.
+    pagehide: () => this.moveOn(MIN_BACKOFF_MS),
+    // Without a network a socket stays open until a ping times out. The client still redials, as a local server remains reachable.
+    offline: () => this.#redial(this.#socket),
+  };
+
+  /**
+   * @param {import('./addresses.js').Addresses} addresses
+   * @param {Transports} transports
+   * @param {import('./login.js').Login} login
+   * @param {ConnectionOwner} owner
+   */
+  constructor(addresses, transports, login, owner) {
+    this.#addresses = addresses;
+    this.#transports = transports;
+    this.#login = login;
+    this.#owner = owner;
+    this.#handshake = new Handshake(login, this, (failure) => this.#noToken(this.#socket, failure));
+    for (const [type, listener] of Object.entries(this.#pageListeners)) globalThis.addEventListener?.(type, listener);
+  }
+
+  /** The bytes that the socket has yet to pass to the network. */
+  get bufferedBytes() {
+    return this.#socket?.bufferedAmount ?? 0;
+  }
+
+  /** @param {object | string} frame */
+  send(frame) {
+    this.#socket.send(typeof frame === 'string' ? frame : JSON.stringify(frame));
+  }
+
+  renewToken() {
+    return this.#handshake.renew();
+  }
+
+  /** Continues at the next node. @param {number} delayMs */
+  moveOn(delayMs) {
+    this.#redial(this.#socket, delayMs, 1000);
+  }
+
+  /** Closes the socket, and opens no other until the next `dial`. @param {State} state */
+  disconnect(state) {
+    const socket = this.#socket;
+    this.#cancelDial();
+    this.#forgetSocket(state === 'closed' ? closed() : undefined);
+    this.#setState(state);
+    socket?.close(1000);
+  }
+
+  close() {
+    for (const [type, listener] of Object.entries(this.#pageListeners)) globalThis.removeEventListener?.(type, listener);
+    clearTimeout(this.#idle);
+    this.disconnect('closed');
+  }
+
+  /** Closes the connection after an idle period. */
+  rest() {
+    clearTimeout(this.#idle);
+    if (this.#isBusy() || this.state === 'closed') return;
+    this.#idle = setTimeout(() => this.#isBusy() || this.state === 'failed' || this.disconnect('idle'), IDLE_MS);
+    this.#idle.unref?.();
+  }
+
+  dial() {
+    if (this.#socket || this.state === 'closed' || this.#timer !== undefined) return;
+    const { WebSocket } = this.#transports;
+    if (!WebSocket) return this.#refused(null, new TailraceError('unsupported', false, 'there is no WebSocket here; bring one: connect(url, { WebSocket })'));
+    if (this.state !== 'reconnecting') this.#setState('connecting');
+    const url = this.#addresses.current;
+    const socket = (this.#socket = this.#detour ? new this.#detour(url, WebSocket) : new WebSocket(url, 'tailrace.v1.json'));
+    let trouble;
+    let late = setTimeout(() => this.#abandon(socket), this.#openTimeouts.shift() ?? OPEN_MS);
+    socket.onopen = () => {
+      clearTimeout(late);
+      if (this.#socket !== socket) return;
+      const onSent = () => {
+        this.#helloSentAt = performance.now();
+        late = setTimeout(() => this.isOpen || this.#abandon(socket), OPEN_MS);
+      };
+      this.#handshake.hello(this.#owner.hello(), onSent).catch((failure) => this.#noToken(socket, failure));
+    };
+    // The fallback connection reports that a WebSocket works again.
+    socket.onupgrade = () => {
+      this.#detour = undefined;
+      this.#redial(socket, 0, 1000);
+    };
+    socket.onmessage = (message) => {
+      if (this.#socket !== socket) return;
+      this.#liveness.onMessage(performance.now());
+      this.#endWatch();
+      this.#on(JSON.parse(message.data));
+    };
+    socket.onclose = ({ code }) => {
+      clearTimeout(late);
+      if (code === STRANGER) this.#refused(socket);
+      else if (code === UNKNOWN_VISITOR) this.#tokenRejected(socket);
+      else this.#broke(socket, trouble);
+    };
+    // Browsers do not say why; Node does.
+    socket.onerror = (event) => (trouble = event?.message);
+    clearInterval(this.#pinger);
+    this.#liveness.onDial(performance.now());
+    this.#pinger = setInterval(() => this.isOpen && this.#checkLiveness(socket), CHECK_MS);
+  }
+
+  #isBusy() {
+    return this.#owner.load().isBusy;
+  }
+
+  /** @param {State} state */
+  #setState(state) {
+    if (state === this.state || this.state === 'closed') return;
+    this.state = state;
+    this.stateListeners.emit(state);
+  }
+
+  #on(frame) {
+    if (frame.type === 'welcome') {
+      this.#onWelcome(frame);
+    } else if (frame.type === 'drain') {
+      this.moveOn(frame.afterMs);
+    } else if (!this.#owner.onFrame(frame) && frame.type === 'err') {
+      this.#refusal = errorOf(frame);
+      console.error(`tailrace: ${frame.text}`);
+    }
+  }
+
+  #onWelcome(frame) {
+    const socket = this.#socket;
+    this.#login.welcomed(frame.user, !this.isOpen);
+    if (this.#socket !== socket) return; // the user has changed
+    this.#handshake.onWelcome(frame);
+    if (this.isOpen) return; // only the token is new
+    this.isOpen = true;
+    this.#setState('connected');
+    this.#hadWebSocket = !this.#detour;
+    this.#attempt = 0;
+    this.#openTimeouts = [];
+    this.#node = frame.liveNodes?.some((it) => it !== frame.node) ? frame.node : undefined;
+    this.limits = frame.limits;
+    this.features = frame.features ?? [];
+    this.roundTripMs = performance.now() - this.#helloSentAt;
+    this.#addresses.learn(frame.nodes ?? []);
+    this.#owner.onOpen(frame);
+  }
+
+  #checkLiveness(socket) {
+    const verdict = this.#liveness.check(performance.now(), { ...this.#owner.load(), isInCluster: this.#node !== undefined });
+    if (verdict === 'ping') this.send({ type: 'ping' });
+    else if (verdict === 'dead') this.#abandon(socket);
+    else if (verdict === 'overdue') (this.#watch ??= this.#newWatch(socket)).poll(this.#handshake.acceptedToken);
+  }
+
+  /** The current address comes last. It is worth a try, as it may be that of a load balancer. */
+  #newWatch(socket) {
+    const { current, all } = this.#addresses;
+    return new NodeWatch(this.#node, [...all.filter((it) => it !== current), current], this.#transports.WebSocket, (url, tookMs) => {
+      this.#openTimeouts = Array(QUICK_ATTEMPTS).fill(Math.min(OPEN_MS, HEAD_START_MS + 2 * tookMs));
+      this.#addresses.prefer(url);
+      this.#abandon(socket);
+    });
+  }
+
+  #endWatch() {
+    this.#watch?.close();
+    this.#watch = undefined;
+  }
+
+  /** The closing handshake of a dead link may take minutes. */
+  #abandon(socket) {
+    socket.close();
+    this.#broke(socket);
+  }
+
+  /** If a server answers HTTP but no WebSocket opens, something blocks WebSockets. The client then loads the slower HTTP fallback. */
+  async #broke(socket, trouble) {
+    if (this.#socket !== socket) return;
+    const rounds = (this.#attempt + 1) / this.#addresses.all.length;
+    const patience = !this.#hadWebSocket ? 1 : this.#owner.load().bytesInFlight > 0 ? ROUNDS_FOR_RECORDS : PATIENT_ROUNDS;
+    const blocked = !this.isOpen && !this.#detour && this.#isBusy() && rounds >= patience;
+    if (!this.isOpen) this.#detour = undefined;
+    if (!blocked || typeof fetch !== 'function') return this.#lost(socket, undefined, trouble);
+    this.#forgetSocket();
+    const search = (this.#socket = { close() {} }); // blocks other connection attempts meanwhile
+    try {
+      const { status } = await fetch(new URL('../healthz', this.#addresses.current.replace(/^ws/, 'http')), { mode: 'no-cors', signal: AbortSignal.timeout(OPEN_MS) });
+      if (status >= 500) return this.#lost(search, undefined, trouble); // a proxy responds for a node that is down
+      const { EventSocket } = await this.#transports.loadFallback();
+      if (this.#socket !== search || !this.#isBusy()) return this.#lost(search);
+      console.info('tailrace: no WebSocket gets through here; the client continues by HTTP requests');
+      this.#socket = null;
+      this.#detour = EventSocket;
+      this.dial();
+    } catch {
+      this.#lost(search, undefined, trouble); // the server or the network is down
+    }
+  }
+
+  /** The token function has thrown. */
+  #noToken(socket, failure) {
+    if (this.#socket !== socket) return;
+    if (this.#handshake.retriesFailure(failure)) this.#lost(socket, backoffMs(this.#attempt));
+    else this.#refused(socket, failure);
+    socket.close(1000);
+  }
+
+  #tokenRejected(socket) {
+    if (this.#socket !== socket) return;
+    if (!this.#handshake.retriesRejection()) return this.#refused(socket);
+    this.#handshake.onDisconnect(this.#refusal ?? new TailraceError('not-authorized', false, 'the server has rejected the token'));
+    this.#lost(socket, backoffMs(this.#attempt));
+  }
+
+  /** The server has rejected this page permanently, so the client does not reconnect. */
+  #refused(socket, why) {
+    if (this.#socket !== socket) return;
+    const error = why ?? this.#refusal ?? new TailraceError('not-authorized', false, 'this page is not admitted: see http.allowed.origins');
+    this.#forgetSocket(error);
+    this.#handshake.endRetries();
+    this.#setState('failed');
+    this.#owner.onFailed(error);
+  }
+
+  #redial(socket, delay, closeCode) {
+    if (!socket) return;
+    socket.close(closeCode); // first, as the fallback then reports the records whose outcome is unknown
+    this.#lost(socket, delay);
+  }
+
+  #lost(socket, delay, trouble) {
+    if (this.#socket !== socket) return;
+    this.#forgetSocket();
+    this.#owner.onLost();
+    if (this.#socket || this.state === 'failed') return; // a listener of the application has dialled or logged out
+    this.#setState(this.#isBusy() ? 'reconnecting' : 'idle');
+    if (!this.#isBusy()) return;
+    this.#addresses.advance();
+    const round = Math.floor(this.#attempt++ / this.#addresses.all.length);
+    if (!this.limits && this.#attempt === HOPEFUL_ATTEMPTS) {
+      console.error(`tailrace: no connection to ${this.#addresses.given.join(' or ')} yet${trouble ? `: ${trouble}` : ''}; is the address right?`);
+    }
+    // Spreads reconnects: a stopping server assigns each client a delay; otherwise it is random. All nodes are tried before a longer pause.
+    this.#timer = setTimeout(() => this.#hurry(), delay ?? backoffMs(round));
+  }
+
+  #forgetSocket(failure) {
+    this.#socket = null;
+    this.isOpen = false;
+    clearInterval(this.#pinger);
+    this.#endWatch();
+    this.#handshake.onDisconnect(failure);
+  }
+
+  #hurry() {
+    if (this.#timer === undefined) return;
+    this.#cancelDial();
+    this.dial();
+  }
+
+  #cancelDial() {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+}

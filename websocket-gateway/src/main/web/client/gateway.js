@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+// The object that `connect` returns. It joins the parts of a client.
+
+import { Connection } from './connection.js';
+import { bytes } from './encoding.js';
+import { TailraceError, closed, unwritable } from './errors.js';
+import { HttpClient } from './http.js';
+import { Listeners } from './listeners.js';
+import { Login } from './login.js';
+import { check } from './options.js';
+import { Presence } from './presence.js';
+import { Publisher } from './publisher.js';
+import { DISPOSE } from './reader.js';
+import { Readers } from './readers.js';
+import { Received } from './record.js';
+import { Share } from './share.js';
+import { Streams } from './stream.js';
+import { Subscription } from './subscription.js';
+import { Table } from './table.js';
+
+/** `get` sends a longer key as Base64, which is shorter than escaped text in most scripts. Proxies limit the length of an address. */
+const MAX_TEXT_KEY_CHARS = 500;
+
+export class Tailrace {
+  #login;
+  /** @type {Connection} */
+  #connection;
+  /** @type {Publisher} */
+  #publisher;
+  /** @type {Readers} */
+  #readers;
+  #http;
+  #streams;
+  /** @type {Listeners<{ type: 'user-changed' | 'logged-out' | 'refreshed' }>} */
+  #loginListeners = new Listeners();
+  #nextId = 1;
+  /** True from a rejected login until the next one. */
+  #wasRejected = false;
+
+  /**
+   * @param {import('./addresses.js').Addresses} addresses
+   * @param {import('./connection.js').Transports} transports
+   * @param {import('./login.js').TokenSource} token
+   * @param {string | undefined} name
+   */
+  constructor(addresses, transports, token, name) {
+    this.#login = new Login(token, (error) => this.#onUserLeft(error));
+    this.#connection = new Connection(addresses, transports, this.#login, {
+      load: () => ({
+        isBusy: this.#publisher.isBusy || this.#readers.isBusy,
+        awaitsResponse: this.#publisher.isBusy || this.#readers.awaitsResponse,
+        bytesInFlight: this.#publisher.bytesInFlight,
+      }),
+      hello: () => ({ ...this.#publisher.hello(), name }),
+      onOpen: (welcome) => {
+        this.#readers.resume();
+        this.#publisher.resume(welcome);
+        if (this.#wasRejected) this.#onRefreshed();
+      },
+      onFrame: (frame) => this.#publisher.on(frame) || this.#readers.on(frame),
+      onLost: () => this.#readers.onLost(),
+      onFailed: (error) => {
+        this.#wasRejected = true;
+        this.#failAll(error);
+      },
+    });
+    this.#publisher = new Publisher(this.#connection);
+    this.#readers = new Readers(this.#connection, this.#login);
+    this.#http = new HttpClient(addresses, this.#login);
+    this.#streams = new Streams(this.#http, this.#login);
+  }
+
+  get state() {
+    return this.#connection.state;
+  }
+
+  /** Calls the listener after each change of `state`, until the returned function is called. */
+  onState(listener) {
+    return this.#connection.stateListeners.add(listener);
+  }
+
+  /** Calls the listener after a change of user, a logout and a new login, until the returned function is called. */
+  onLogin(listener) {
+    return this.#loginListeners.add(listener);
+  }
+
+  /** Passes a new token to the server: the given one, or else the next one of the token function. */
+  async refreshToken(token = this.#login.source) {
+    if (this.state === 'closed') throw closed();
+    // A page that logs in by a cookie has no token.
+    if (!token && this.state !== 'failed') throw new TailraceError('unsupported', false, 'there is no token: pass one, or a function that gets one');
+    this.#login.replace(token);
+    if (this.state === 'failed') this.#connection.disconnect('idle');
+    // Finds a change of user now, so that it does not fail the new user's first calls. The next connection handles a failure of the function.
+    if (!this.#connection.isOpen && this.#login.hasClaims) await this.#login.token().catch(() => {});
+    await this.#connection.renewToken();
+    this.#onRefreshed();
+  }
+
+  /** Ends all calls of the current user, and rejects further ones until `refreshToken`. */
+  logout() {
+    if (this.state !== 'closed') this.#login.logout();
+  }
+
+  /** Resolves to the newest record of a key, or to null if there is none. */
+  async get(topic, key) {
+    let encoded = bytes(key);
+    if (encoded === null) throw unwritable("name the key: get(topic, 'mira')");
+    if (typeof encoded === 'string' && encoded.length > MAX_TEXT_KEY_CHARS && /[^\w.-]/.test(encoded)) encoded = bytes(new TextEncoder().encode(encoded));
+    const query = new URLSearchParams(typeof encoded === 'string' ? { key: encoded } : { keyBase64: encoded.base64 });
+    const { record } = await this.#http.request(topic, `value?${query}`);
+    return record ? new Received(record, record.partition) : null;
+  }
+
+  /** Returns a durable stream of JSON messages: one key of a topic with `durable.streams.enable=true`. */
+  stream(topic, name) {
+    return this.#streams.open(topic, name);
+  }
+
+  /** Returns a topic's records for `for await`. Taking records grants credit for more, so the server sends no faster than the application reads. */
+  subscribe(topic, options = {}) {
+    return new Subscription(topic, options, this.#link());
+  }
+
+  /** Returns the newest record of each key: `for await` gives all rows, and again when they change. */
+  table(topic, options = {}) {
+    return new Table(topic, options, this.#link());
+  }
+
+  /**
+   * Joins a share group, and returns records that are locked for this client until it acknowledges them. Records that are unacknowledged at a
+   * timeout or a disconnect are delivered again, here or to another member.
+   */
+  share(topic, options) {
+    return new Share(topic, options ?? {}, this.#link());
+  }
+
+  /**
+   * The members of a topic, or of one key: `for await` gives the whole list, and again when it changes. With `data`, this client is a member until it ends.
+   */
+  presence(topic, options = {}) {
+    return new Presence(topic, options, this.#link(), (own) => this.subscribe(topic, own));
+  }
+
+  /**
+   * Writes a record; resolves to its partition and offset when it is on disk on all in-sync replicas. If the connection breaks before the
+   * answer, it is sent again and written once, also by another server, or one that was killed and restarted. An error with code "unknown" means
+   * that it may or may not have been written; the caller decides what to do.
+   *
+   * @param {string} topic
+   * @param {unknown} value
+   * @param {any} options
+   * @returns {Promise<{ partition: number, offset?: number }>}
+   */
+  publish(topic, value, options = {}) {
+    return new Promise((resolve, reject) => {
+      check('publish', options);
+      const refusal = this.#refusal();
+      if (refusal) reject(refusal);
+      else this.#publisher.publish(this.#nextId++, topic, value, options, { resolve, reject });
+    });
+  }
+
+  /** Ends everything. */
+  close() {
+    for (const reader of this.#readers.all) reader.return();
+    this.#failAll(closed());
+    this.#connection.close();
+    this.#http.close();
+  }
+
+  [DISPOSE]() {
+    this.close();
+  }
+
+  /** Returns the reason for which the client takes no calls, if there is one. */
+  #refusal() {
+    return this.state === 'closed' ? closed() : this.#login.loggedOut;
+  }
+
+  /** @returns {import('./reader.js').Link} */
+  #link() {
+    const id = this.#nextId++;
+    const connection = this.#connection;
+    return {
+      id,
+      connection,
+      start: (reader) => {
+        const refusal = this.#refusal();
+        if (refusal) reader.fail(refusal);
+        else this.#readers.add(reader);
+      },
+      stop: (type) => this.#readers.remove({ type, id }),
+      has: (feature) => connection.features.includes(feature),
+      send: (frame) => connection.isOpen && connection.send(frame),
+      ask: (frame) => this.#readers.ask({ ...frame, id, seq: this.#nextId++ }),
+      request: (topic, route, body) => this.#http.request(topic, route, body),
+    };
+  }
+
+  /** Later records get a new session, as the node may have numbered those that fail here. @param {Error} error */
+  #failAll(error) {
+    this.#readers.fail(error);
+    this.#publisher.fail(error);
+    this.#publisher = new Publisher(this.#connection);
+  }
+
+  #onRefreshed() {
+    this.#wasRejected = false;
+    this.#loginListeners.emit({ type: 'refreshed' });
+  }
+
+  /** @param {TailraceError} error */
+  #onUserLeft(error) {
+    this.#loginListeners.emit({ type: error.code }); // first, so that feeds start anew before they see the error
+    this.#connection.disconnect(this.#login.loggedOut ? 'failed' : 'idle');
+    for (const reader of this.#readers.all) reader.discard();
+    this.#failAll(error);
+  }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+// The async iteration that subscriptions, tables, shares and presence have in common.
+
+// Fallbacks for runtimes without `using`, which never look these symbols up.
+/** @type {typeof Symbol.dispose} */
+export const DISPOSE = /** @type {any} */ (Symbol.dispose ?? Symbol.for('Symbol.dispose'));
+/** @type {typeof Symbol.asyncDispose} */
+const ASYNC_DISPOSE = /** @type {any} */ (Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose'));
+
+/**
+ * @typedef {object} Link A reader's access to its client.
+ * @property {number} id
+ * @property {{ isOpen: boolean, roundTripMs: number, bufferedBytes: number }} connection
+ * @property {(reader: Reader) => void} start
+ * @property {(frameType: string) => void} stop
+ * @property {(feature: string) => boolean} has
+ * @property {(frame: object) => void} send drops the frame without a connection
+ * @property {(frame: object) => Promise<void>} ask
+ * @property {(topic: string, route: string, body: object) => Promise<any>} request
+ */
+
+/** Starts at the first call of `next`. A subclass supplies the values, the opening `frame()`, and `on(frame)` for the node's frames. */
+export class Reader {
+  isStarted = false;
+  isDone = false;
+  #options;
+  #link;
+  #closingFrame;
+  #waiting = [];
+  #error = null;
+  #abort = () => this.return();
+
+  /**
+   * @param {{ signal?: AbortSignal, onEvent?: (event: any) => void }} options
+   * @param {Link} link
+   */
+  constructor(options, link, closingFrame = 'unsub') {
+    this.id = link.id;
+    this.#options = options;
+    this.#link = link;
+    this.#closingFrame = closingFrame;
+  }
+
+  [Symbol.asyncIterator]() {
+    return this;
+  }
+
+  /** @returns {Promise<IteratorResult<any>>} */
+  next() {
+    if (!this.isStarted && !this.isDone) this.#start();
+    const value = this.take();
+    if (value) return Promise.resolve({ value, done: false });
+    if (this.#error) {
+      const error = this.#error;
+      this.#error = null;
+      return Promise.reject(error);
+    }
+    if (this.isDone) return Promise.resolve({ value: undefined, done: true });
+    return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
+  }
+
+  /** @returns {Promise<IteratorResult<any>>} */
+  return(value) {
+    this.end();
+    return Promise.resolve({ value, done: true });
+  }
+
+  async [ASYNC_DISPOSE]() {
+    await this.return();
+  }
+
+  /** True while the application waits for a value. */
+  get isAwaited() {
+    return this.#waiting.length > 0;
+  }
+
+  /** Runs before the reader opens. An error fails it. */
+  prepare() {}
+
+  /** Returns the next value, or undefined if there is none now. @returns {any} */
+  take() {}
+
+  /** Drops what the reader holds, because it is the data of a previous user. */
+  discard() {}
+
+  /** Passes values to the waiting calls of `next`. */
+  deliver() {
+    while (this.isAwaited) {
+      const value = this.take();
+      if (!value) return;
+      this.#waiting.shift().resolve({ value, done: false });
+    }
+  }
+
+  emit(event) {
+    this.#options.onEvent?.(event);
+  }
+
+  onLost() {
+    this.emit({ type: 'reconnecting' });
+  }
+
+  /** @param {Error} error */
+  fail(error) {
+    if (this.isDone) return;
+    if (this.isAwaited) this.#waiting.shift().reject(error);
+    else this.#error = error;
+    this.end();
+  }
+
+  end() {
+    if (this.isDone) return;
+    this.isDone = true;
+    this.#options.signal?.removeEventListener('abort', this.#abort);
+    if (this.isStarted) this.#link.stop(this.#closingFrame);
+    for (const { resolve } of this.#waiting.splice(0)) resolve({ value: undefined, done: true });
+  }
+
+  #start() {
+    const { signal } = this.#options;
+    if (signal?.aborted) return this.end();
+    try {
+      this.prepare();
+    } catch (invalid) {
+      return this.fail(invalid);
+    }
+    this.isStarted = true;
+    signal?.addEventListener('abort', this.#abort);
+    this.#link.start(this);
+  }
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+// The open subscriptions, tables, shares and watches of a client. Opens them on each connection, and passes their frames on.
+
+import { TailraceError, errorOf } from './errors.js';
+import { backoffMs } from './timing.js';
+
+export class Readers {
+  #connection;
+  #login;
+  #byId = new Map();
+  /** The commits and acknowledgements in flight, by sequence number. */
+  #requests = new Map();
+  /** Subscriptions that the server has not answered yet. If it denies one, the client retries once with a new token. */
+  #unanswered = new WeakSet();
+  /** For each reader that a node could not serve, the number of attempts in a row. @type {WeakMap<object, number>} */
+  #attempts = new WeakMap();
+  /** Counts connections. */
+  #generation = 0;
+
+  /**
+   * @param {import('./connection.js').Connection} connection
+   * @param {import('./login.js').Login} login
+   */
+  constructor(connection, login) {
+    this.#connection = connection;
+    this.#login = login;
+  }
+
+  get isBusy() {
+    return this.#byId.size > 0 || this.awaitsResponse;
+  }
+
+  get awaitsResponse() {
+    return this.#requests.size > 0;
+  }
+
+  get all() {
+    return [...this.#byId.values()];
+  }
+
+  add(reader) {
+    this.#byId.set(reader.id, reader);
+    this.#unanswered.add(reader);
+    if (this.#connection.isOpen) this.#begin(reader);
+    else this.#connection.dial();
+  }
+
+  /** @param {{ type: string, id: number }} frame the frame that ends the reader at the node */
+  remove(frame) {
+    if (this.#byId.delete(frame.id) && this.#connection.isOpen) this.#connection.send(frame);
+    this.#connection.rest();
+  }
+
+  /** Sends a frame with `seq`, and resolves when the node confirms it. @returns {Promise<void>} */
+  ask(frame) {
+    return new Promise((resolve, reject) => {
+      if (!this.#connection.isOpen) return reject(new TailraceError('unavailable', true, 'not connected'));
+      this.#requests.set(frame.seq, { resolve, reject });
+      this.#connection.send(frame);
+    });
+  }
+
+  resume() {
+    this.#generation++;
+    for (const reader of this.all) if (this.#byId.has(reader.id)) this.#begin(reader);
+  }
+
+  onLost() {
+    this.#failRequests(new TailraceError('unavailable', true, 'the connection broke before the answer'));
+    for (const reader of this.all) reader.onLost();
+  }
+
+  /** @param {Error} error */
+  fail(error) {
+    for (const reader of this.all) this.#end(reader, error);
+    this.#failRequests(error);
+  }
+
+  /** Returns false if the frame is for no reader. */
+  on(frame) {
+    const request = this.#requests.get(frame.seq);
+    if (request && ['committed', 'answered', 'err'].includes(frame.type)) {
+      this.#requests.delete(frame.seq);
+      if (frame.type === 'err') request.reject(errorOf(frame));
+      else request.resolve();
+      this.#connection.rest();
+      return true;
+    }
+    const reader = this.#byId.get(frame.id);
+    if (!reader) return false;
+    const isFirst = this.#unanswered.delete(reader);
+    if (frame.type !== 'err') this.#pass(reader, frame);
+    else if (frame.code === 'unavailable' && frame.retriable) this.#retryLater(reader);
+    else if (isFirst && frame.code === 'not-authorized' && this.#login.isRenewable) this.#retryDenied(reader, errorOf(frame));
+    else if (reader.recoversFrom?.(frame)) this.#begin(reader);
+    else this.#end(reader, errorOf(frame));
+    return true;
+  }
+
+  #pass(reader, frame) {
+    this.#attempts.delete(reader);
+    reader.on(frame);
+  }
+
+  /** A node of an older release would not answer. */
+  #begin(reader) {
+    if (reader.needs && !this.#connection.features.includes(reader.needs)) {
+      this.#end(reader, new TailraceError('unsupported', true, `this node is of an older release, without ${reader.needs}; upgrade it`));
+    } else {
+      this.#connection.send(reader.frame());
+    }
+  }
+
+  #end(reader, error) {
+    this.#byId.delete(reader.id);
+    reader.fail(error);
+  }
+
+  /** Opens a denied subscription again with a new token, as the backend may have granted more since the last one. */
+  async #retryDenied(reader, denial) {
+    const isPending = this.#whilePending(reader);
+    const isRenewed = await this.#connection.renewToken().then(() => true, () => false);
+    if (!isPending()) return;
+    if (isRenewed) this.#begin(reader);
+    else this.#end(reader, denial);
+  }
+
+  /** The node is overloaded or cut off. If it serves no other reader either, the client tries the next node. */
+  #retryLater(reader) {
+    const attempt = (this.#attempts.get(reader) ?? 0) + 1;
+    this.#attempts.set(reader, attempt);
+    const isPending = this.#whilePending(reader);
+    const timer = setTimeout(() => {
+      if (!isPending()) return;
+      if (this.all.every((it) => this.#attempts.has(it))) this.#connection.moveOn(0);
+      else this.#begin(reader);
+    }, backoffMs(attempt));
+    /** @type {any} */ (timer).unref?.();
+    reader.onLost();
+  }
+
+  /** Returns a function that is true until the reader or this connection ends. The next connection opens all readers by itself. */
+  #whilePending(reader) {
+    const generation = this.#generation;
+    return () => this.#generation === generation && this.#connection.isOpen && this.#byId.has(reader.id);
+  }
+
+  #failRequests(error) {
+    for (const { reject } of this.#requests.values()) reject(error);
+    this.#requests.clear();
+  }
+}

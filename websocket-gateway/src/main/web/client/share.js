@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// A member of a share group.
+
+import { TailraceError } from './errors.js';
+import { check } from './options.js';
+import { Reader } from './reader.js';
+import { Received } from './record.js';
+
+export class Share extends Reader {
+  #topic;
+  #group;
+  #window;
+  #link;
+  #queue = [];
+  /** Counts connections, as locks end with their connection. */
+  #life = 0;
+  /** The credit for taken records. It is granted when the application requests the next record, so no further one is locked while it works. */
+  #owed = { records: 0, bytes: 0 };
+
+  /** @param {import('./reader.js').Link} link */
+  constructor(topic, options, link) {
+    super(options, link);
+    check('share', options);
+    const { group, window } = options;
+    if (!group) throw new TailraceError('unsupported', false, "name the share group: share(topic, { group: 'mailers' })");
+    this.#topic = topic;
+    this.#group = group;
+    this.#window = { records: 10, bytes: 1 << 20, ...window };
+    this.#link = link;
+  }
+
+  next() {
+    this.#grant();
+    return super.next();
+  }
+
+  /** Leaves the group. Other members get the unacknowledged records at once. */
+  end() {
+    this.#life++;
+    this.#queue = [];
+    super.end();
+  }
+
+  take() {
+    if (this.#queue.length === 0) return undefined;
+    const { record, cost } = this.#queue.shift();
+    this.#owed.records++;
+    this.#owed.bytes += cost;
+    return record;
+  }
+
+  #grant() {
+    if (this.#owed.records > 0) this.#link.send({ type: 'credit', id: this.id, ...this.#owed });
+    this.#owed = { records: 0, bytes: 0 };
+  }
+
+  frame() {
+    this.#life++;
+    this.#queue = [];
+    this.#owed = { records: 0, bytes: 0 };
+    return { type: 'share', id: this.id, topic: this.#topic, group: this.#group, credit: this.#window };
+  }
+
+  on(frame) {
+    if (frame.type === 'subbed') this.emit({ type: 'open' });
+    if (frame.type !== 'shared') return;
+    const life = this.#life;
+    frame.records.forEach(({ deliveries, record: it }, i) => {
+      const say = (as) => {
+        const answered = life === this.#life
+          ? this.#link.ask({ type: 'answer', partition: frame.partition, offsets: [it.offset], as })
+          : Promise.reject(new TailraceError('not-assigned', false, 'the connection was lost or closed, and the record comes again'));
+        answered.catch(() => {}); // avoids an unhandled rejection if the application ignores this promise
+        return answered;
+      };
+      this.#queue.push({
+        record: Object.assign(new Received(it, frame.partition), {
+          deliveries, accept: () => say('accept'), release: () => say('release'), reject: () => say('reject'), renew: () => say('renew'),
+        }),
+        cost: i === 0 ? frame.bytes : 0,
+      });
+    });
+    this.deliver();
+    if (this.isAwaited) this.#grant();
+  }
+}
