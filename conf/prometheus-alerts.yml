@@ -60,7 +60,7 @@ groups:
       - alert: TailraceProblem
         expr: |
           max by (job, namespace, tailrace_cluster, code, severity) (tailrace_problems{code=~
-            "cluster-conflict|disk-hung|disk-failed|disk-full|disk-slow|link-broken|node-unreachable|log-corrupt|tokens-rejected|certificate-expired|certificate-expiring"
+            "cluster-conflict|disk-hung|disk-failed|disk-full|disk-slow|link-broken|node-unreachable|log-corrupt|tokens-rejected|clients-refused|certificate-expired|certificate-expiring"
           }) > 0
         for: 2m
         annotations:
@@ -221,8 +221,16 @@ groups:
         annotations:
           summary: "The mirror does not copy everything; tailrace mirror status shows why"
 
+      - alert: TailraceGatewayMemoryRunsOut
+        expr: tailrace_gateway_memory_utilization > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory for browsers; add nodes or heap"
+
+      # A node refuses connections from 11/16 of the limit on.
       - alert: TailraceFilesRunOut
-        expr: process_files_open_files / process_files_max_files > 0.9
+        expr: process_files_open_files / process_files_max_files > 0.6
         for: 5m
         labels: {severity: warning}
         annotations:

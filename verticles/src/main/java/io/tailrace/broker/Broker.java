@@ -344,6 +344,7 @@ public final class Broker {
         Promise<Void> stopped = Promise.promise();
         core.stop().eventually(this::stampStop).onComplete(closed -> vertx.close()
                 .onComplete(gone -> {
+                    storage.space().close();
                     storage.locks().close();
                     stopped.complete();
                 }));

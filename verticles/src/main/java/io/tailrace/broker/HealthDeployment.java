@@ -6,10 +6,12 @@ import io.tailrace.broker.health.HealthMonitor;
 import io.tailrace.broker.health.HealthMonitor.Registration;
 import io.tailrace.broker.health.HealthQueries;
 import io.tailrace.broker.health.HealthSources;
+import io.tailrace.broker.net.DescriptorReserve;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.gateway.http.NotReadyException;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.protocol.health.HealthProtocol;
 import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
@@ -97,6 +99,8 @@ final class HealthDeployment implements HealthSources {
     private Future<?> start(DiskSpace disks) {
         space = disks;
         watch(ProblemCode.DISK_FULL, disks::shortages);
+        watch(ProblemCode.CLIENTS_REFUSED, DescriptorReserve.ofThisProcess()::problems);
+        watch(ProblemCode.CLIENTS_REFUSED, GatewayMemory.ofThisProcess()::problems);
         int nodeId = config.node().id();
         return HealthMonitor.start(
                         vertx,

@@ -40,13 +40,13 @@ record NodeStorage(
     static NodeStorage open(BrokerConfig config, FoundStorage found, Optional<Lineage> joined) throws Exception {
         List<Path> dirs = config.storage().dirs();
         DirectoryLocks locks = DirectoryLocks.take(dirs);
+        DiskSpace space = new DiskSpace(config.storage(), config.node().shards());
         try {
             List<MetadataRecord> restored = RestoreNote.read(found.log().dir());
             List<MetaProperties> claimed = claim(config, found, joined);
-            DiskSpace space = new DiskSpace(config.storage());
-            space.look();
             LogDirectories directories = LogDirectories.open(
-                    new RealDisk(space::seen), dirs, config.node().shards());
+                    space.guard(new RealDisk(space::seen)), dirs, config.node().shards());
+            space.look();
             List<Path> foreign = directories.foreign();
             if (!foreign.isEmpty()) {
                 LOG.warn(
@@ -56,6 +56,7 @@ record NodeStorage(
             }
             return new NodeStorage(found, locks, claimed, directories, space, restored);
         } catch (Exception refused) {
+            space.close();
             locks.close();
             throw refused;
         }

@@ -72,6 +72,10 @@ public enum ProblemCode {
             "Run tailrace tiering status for the cause."),
     MIRROR_FAILING(WARNING, "The copies fall behind their source.", "Run tailrace mirror status for the cause."),
     OVERLOADED(WARNING, "Producers are slowed down.", "Add the resource that is named, or send less."),
+    CLIENTS_REFUSED(
+            WARNING,
+            "Connected clients are served, but new ones must wait or use another node.",
+            "Raise the limit that is named, or add nodes."),
     CERTIFICATE_EXPIRING(
             WARNING,
             "None yet; new TLS connections fail from that time.",

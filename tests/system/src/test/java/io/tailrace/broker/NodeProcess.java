@@ -42,9 +42,15 @@ public final class NodeProcess implements AutoCloseable {
      */
     public static NodeProcess start(Path dir, List<String> jvm, String... settings)
             throws IOException, InterruptedException {
+        return start(List.of(), dir, jvm, settings);
+    }
+
+    /** Starts a node through a command that sets its limits, and then executes its further arguments. */
+    public static NodeProcess start(List<String> wrapper, Path dir, List<String> jvm, String... settings)
+            throws IOException, InterruptedException {
         Files.createDirectories(dir);
         Path output = dir.resolve("output");
-        Process process = run(output, jvm, 0, dir.resolve("data"), settings);
+        Process process = run(wrapper, output, jvm, 0, dir.resolve("data"), settings);
         return new NodeProcess(process, output, awaitPort(process, output));
     }
 
@@ -55,12 +61,14 @@ public final class NodeProcess implements AutoCloseable {
      */
     public static NodeProcess launch(Path data, int port, String... settings) throws IOException {
         Path output = data.resolveSibling("node.log");
-        return new NodeProcess(run(output, NodeJvm.SMALL, port, data, settings), output, port);
+        return new NodeProcess(run(List.of(), output, NodeJvm.SMALL, port, data, settings), output, port);
     }
 
-    private static Process run(Path output, List<String> jvm, int port, Path data, String... settings)
+    private static Process run(
+            List<String> wrapper, Path output, List<String> jvm, int port, Path data, String... settings)
             throws IOException {
         List<String> command = NodeJvm.tailrace(jvm);
+        command.addAll(0, wrapper);
         command.addAll(List.of(
                 "start",
                 "-o",
@@ -89,6 +97,10 @@ public final class NodeProcess implements AutoCloseable {
         }
         process.destroyForcibly();
         throw new AssertionError("the node does not come up: " + Files.readString(output));
+    }
+
+    public long pid() {
+        return process.pid();
     }
 
     public int port() {

@@ -4,23 +4,41 @@ package io.tailrace.broker.net;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.netty.channel.Channel;
 import io.netty.channel.unix.UnixChannel;
+import io.tailrace.protocol.time.SteadyClock;
 import java.lang.management.ManagementFactory;
+import java.util.List;
 
 /**
  * Rejects connections that would use the last file descriptors of the process. A node without free descriptors can neither write
  * a log nor load a class.
  *
  * <p>The system gives a new socket the lowest free number, so that number shows how many descriptors are in use.
- *
- * @param limit descriptors that the process may have; {@link Integer#MAX_VALUE} if that is unknown
+ * Connections never get the highest numbers, so these stay available for files. Thread-safe.
  */
-public record DescriptorReserve(int limit) {
+public final class DescriptorReserve {
 
-    /** The reserve is the limit divided by this number. */
-    private static final int SHARE = 16;
+    /** The logs may keep four sixteenths of the limit open, and one more is for all other files. */
+    private static final int RESERVED_SIXTEENTHS = 5;
+
+    /** The status reports a refusal for this long, which exceeds the interval of its checks. */
+    private static final long REPORT_MS = 10_000;
+
+    private static final DescriptorReserve OF_THIS_PROCESS = create();
+
+    private final int limit;
+    private volatile long reportUntilMs = Long.MIN_VALUE;
+
+    /** @param limit descriptors that the process may have; {@link Integer#MAX_VALUE} if that is unknown */
+    public DescriptorReserve(int limit) {
+        this.limit = limit;
+    }
 
     /** Returns the reserve for this process's limit of open files. */
     public static DescriptorReserve ofThisProcess() {
+        return OF_THIS_PROCESS;
+    }
+
+    private static DescriptorReserve create() {
         long limit = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
                 ? system.getMaxFileDescriptorCount()
                 : -1;
@@ -28,7 +46,7 @@ public record DescriptorReserve(int limit) {
     }
 
     /**
-     * Returns true if the newly accepted {@code connection} uses a reserved descriptor. Only native transports expose
+     * Returns true if the newly accepted {@code connection} uses a reserved descriptor, and must be closed. Only native transports expose
      * the number.
      */
     public boolean isTouchedBy(Channel connection) {
@@ -39,10 +57,19 @@ public record DescriptorReserve(int limit) {
     /** Returns the log text that explains a refused connection and its remedy. */
     public String reason() {
         return "the process may have " + limit
-                + " open files, and nearly all are in use: raise it with ulimit -n, or LimitNOFILE of systemd";
+                + " open files, and all are in use or reserved for logs: raise it with ulimit -n, or LimitNOFILE of systemd";
     }
 
     boolean isTouchedBy(int descriptor) {
-        return descriptor >= limit - limit / SHARE;
+        boolean isTouched = descriptor >= limit - limit / 16 * RESERVED_SIXTEENTHS;
+        if (isTouched) {
+            reportUntilMs = SteadyClock.nowMs() + REPORT_MS;
+        }
+        return isTouched;
+    }
+
+    /** Returns a message for the status if a connection was refused recently. */
+    public List<String> problems() {
+        return SteadyClock.nowMs() < reportUntilMs ? List.of(reason()) : List.of();
     }
 }

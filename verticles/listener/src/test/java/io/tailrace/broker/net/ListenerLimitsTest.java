@@ -33,11 +33,13 @@ final class ListenerLimitsTest {
     }
 
     @Test
-    void keepsASixteenthOfTheDescriptors() {
+    void keepsTheShareOfTheLogsAndASixteenthOfTheDescriptors() {
         DescriptorReserve reserve = new DescriptorReserve(4096);
 
-        assertThat(reserve.isTouchedBy(3839)).isFalse();
-        assertThat(reserve.isTouchedBy(3840)).isTrue();
+        assertThat(reserve.isTouchedBy(2815)).isFalse();
+        assertThat(reserve.problems()).isEmpty();
+        assertThat(reserve.isTouchedBy(2816)).isTrue();
+        assertThat(reserve.problems()).containsExactly(reserve.reason());
         assertThat(new DescriptorReserve(Integer.MAX_VALUE).isTouchedBy(1 << 20))
                 .isFalse();
     }

@@ -56,6 +56,7 @@ public final class HealthMonitor {
             ProblemCode.DISK_FULL,
             ProblemCode.DISK_SLOW,
             ProblemCode.LINK_BROKEN,
+            ProblemCode.CLIENTS_REFUSED,
             ProblemCode.CERTIFICATE_EXPIRING,
             ProblemCode.CERTIFICATE_EXPIRED);
 

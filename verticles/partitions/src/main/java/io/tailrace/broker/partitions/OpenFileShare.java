@@ -18,6 +18,8 @@ public final class OpenFileShare {
      */
     private static final int MAX_FILES = 8_192;
 
+    private static final int MIN_FILES = 16;
+
     private OpenFileShare() {}
 
     /**
@@ -34,6 +36,6 @@ public final class OpenFileShare {
 
     /** @param limit the process's limit of file descriptors; negative if it is unknown */
     static int ofShard(long limit, int shards) {
-        return Math.clamp(limit / 4 / shards, ShardLogConfig.DEFAULT_MAX_OPEN_FILES, MAX_FILES);
+        return limit < 0 ? ShardLogConfig.DEFAULT_MAX_OPEN_FILES : Math.clamp(limit / 4 / shards, MIN_FILES, MAX_FILES);
     }
 }

@@ -14,8 +14,12 @@ class OpenFileShareTest {
     }
 
     @Test
-    void aLimitThatIsSmallOrUnknownLeavesTheDefault() {
-        assertThat(OpenFileShare.ofShard(1_024, 4)).isEqualTo(ShardLogConfig.DEFAULT_MAX_OPEN_FILES);
+    void manyShardsStayWithinTheShareOfASmallLimit() {
+        assertThat(OpenFileShare.ofShard(4_096, 32)).isEqualTo(32);
+    }
+
+    @Test
+    void anUnknownLimitLeavesTheDefault() {
         assertThat(OpenFileShare.ofShard(-1, 4)).isEqualTo(ShardLogConfig.DEFAULT_MAX_OPEN_FILES);
     }
 

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.memory;
 
 import io.netty.util.internal.PlatformDependent;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -226,6 +227,14 @@ public final class GatewayMemory {
     /** Returns true while new clients are refused. */
     public boolean isFull() {
         return stateBytes() > admissionBytes();
+    }
+
+    /** Returns a message for the status while new clients are refused. */
+    public List<String> problems() {
+        return isFull()
+                ? List.of("the gateway's clients have used up their " + (admissionBytes() >> 20)
+                        + " MiB of memory: add nodes, or raise TAILRACE_HEAP")
+                : List.of();
     }
 
     public long refusals() {
