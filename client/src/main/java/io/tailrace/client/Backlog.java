@@ -47,6 +47,13 @@ final class Backlog {
         List<RawRecord> records;
         OnFailure.@Nullable History failures;
 
+        /** The callback that replaces the work, once the rule has ended in one. */
+        OnFailure.@Nullable Recovery recovery;
+
+        /** A cancelled call that has not returned yet. The task does not start again before that. */
+        @Nullable
+        WorkCall cancelledCall;
+
         /** The call of the application's work for this task, running or returned; null if there is none. */
         @Nullable
         WorkCall call;
@@ -60,12 +67,14 @@ final class Backlog {
          */
         boolean isSuspect;
 
+        private long heapBytes;
         private boolean isBegun;
         private boolean isDone;
 
         Task(Backlog backlog, List<RawRecord> records, Object lane, long arrivedAfter) {
             this.backlog = backlog;
             this.records = records;
+            this.heapBytes = records.stream().mapToLong(RawRecord::heapBytes).sum();
             this.lane = lane;
             this.arrivedAfter = arrivedAfter;
         }
@@ -79,7 +88,11 @@ final class Backlog {
         }
 
         private boolean blocks() {
-            return isSuspect && !hasResult();
+            return isSuspect && (!hasResult() || cancelledCall != null);
+        }
+
+        private boolean mayStart() {
+            return !isPaused && cancelledCall == null;
         }
     }
 
@@ -113,9 +126,6 @@ final class Backlog {
     final TopicPartition partition;
     final AckLedger ledger;
 
-    /** True while the member does not read the partition, because this backlog is full. */
-    boolean isHeld;
-
     private final Deque<Task> pending = new ArrayDeque<>();
     private final Deque<Task> admitted = new ArrayDeque<>();
     private final List<Task> finished = new ArrayList<>();
@@ -130,6 +140,7 @@ final class Backlog {
 
     private int records;
     private long bytes;
+    private long heapBytes;
 
     Backlog(TopicPartition partition, AckLedger ledger) {
         this.partition = partition;
@@ -143,6 +154,7 @@ final class Backlog {
 
     private void count(Task task, int sign) {
         records += sign * task.records.size();
+        heapBytes += sign * task.heapBytes;
         for (RawRecord record : task.records) {
             bytes += (long) sign * record.sizeBytes();
         }
@@ -156,8 +168,8 @@ final class Backlog {
         return records >= MAX_RECORDS || bytes >= MAX_BYTES;
     }
 
-    long bytes() {
-        return bytes;
+    long heapBytes() {
+        return heapBytes;
     }
 
     /** Returns the task to start next, without removing it; null if there is none. */
@@ -202,7 +214,7 @@ final class Backlog {
         if (task.isSuspect) {
             failing.add(task);
         }
-        if (lane == null && !task.isPaused) {
+        if (lane == null && task.mayStart()) {
             ready.add(task);
         }
         return true;
@@ -210,7 +222,7 @@ final class Backlog {
 
     /** Makes a task ready to be called again. This has no effect unless it is the first in its lane. */
     void offerAgain(Task task) {
-        if (isFirstInLane(task) && !ready.contains(task)) {
+        if (task.mayStart() && isFirstInLane(task) && !ready.contains(task)) {
             ready.add(task);
         }
     }
@@ -237,6 +249,7 @@ final class Backlog {
             Task single = new Task(this, List.of(record), batch.lane, batch.arrivedAfter);
             single.failures = batch.failures == null ? null : batch.failures.copy();
             single.isBegun = true;
+            batch.heapBytes -= single.heapBytes;
             others.add(single);
         }
         batch.records = List.of(batch.records.get(0));
@@ -258,7 +271,7 @@ final class Backlog {
         lane.remove();
         if (lane.isEmpty()) {
             lanes.remove(task.lane);
-        } else if (!lane.element().isPaused) {
+        } else if (lane.element().mayStart()) {
             ready.add(lane.element());
         }
         while (!admitted.isEmpty() && admitted.element().isDone) {
@@ -315,5 +328,6 @@ final class Backlog {
         pending.clear();
         records = 0;
         bytes = 0;
+        heapBytes = 0;
     }
 }

@@ -11,8 +11,8 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * The state of a client's connections and streams.
  *
- * @param trouble names the nodes that the client needs and that do not respond, and the groups whose streams have failed;
- *     empty if all is well
+ * @param trouble names the nodes that the client needs and that do not respond, the groups whose streams have failed,
+ *     and the partitions in which a processing makes no progress; empty if all is well
  * @param reading the partitions that the client's streams are reading
  * @param isReachable true if at least one broker responds
  * @param failedGroups the groups with a processing or stream that has ended with a failure. A group is listed until this
@@ -38,7 +38,7 @@ public record ClientHealth(
     public record Reading(
             Optional<String> group, TopicPartition partition, long position, long lag, Duration oldestOpen) {}
 
-    /** Returns true if all nodes that the client needs respond, and no group has failed. */
+    /** Returns true if all nodes that the client needs respond, no group has failed, and no processing is stalled. */
     public boolean isHealthy() {
         return trouble.isEmpty();
     }

@@ -59,6 +59,9 @@ public final class ClientMeters implements MeterBinder {
         if (step instanceof OnFailure.Retry) {
             return "tailrace.client.retries";
         }
+        if (step instanceof OnFailure.Recover) {
+            return "tailrace.client.recovered";
+        }
         return step instanceof OnFailure.DeadLetter ? "tailrace.client.dead.letters" : "tailrace.client.skipped";
     }
 

@@ -14,6 +14,7 @@ import io.tailrace.client.internal.consume.RecordFailures;
 import io.tailrace.client.internal.consume.SharingMember;
 import io.tailrace.client.internal.consume.SharingSession;
 import io.tailrace.client.internal.consume.TypedRecords;
+import io.tailrace.client.internal.consume.WorkTerms;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Lifecycle;
 import io.tailrace.client.internal.records.RawRecord;
@@ -297,8 +298,8 @@ public final class Consumer<K, V> {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
-            GroupMember member =
-                    new GroupMember(vertx, bridge, caller, brokers, options, reader, membership.settings());
+            GroupMember member = new GroupMember(
+                    vertx, bridge, caller, brokers, options, reader, membership.settings(), WorkTerms.DEFAULT);
             Multi<List<GroupMember.Delivered>> portions = portions(
                             caller,
                             () -> lifecycle.open(member, caller).map(open -> begun(() -> begin(member, membership))),
@@ -366,14 +367,24 @@ public final class Consumer<K, V> {
                     .onTermination()
                     .call(() -> bridge.uni(caller, () -> member.leave().onComplete(left -> lifecycle.ended(member))));
             if (records instanceof TypedRecords<K, V> typed) {
-                return new FlatteningMulti<>(portions.map(
-                        portion -> LazyIterators.map(portion, held -> shared(held, typed.read(held.record())))));
+                return new FlatteningMulti<>(portions.map(portion -> LazyIterators.map(
+                        portion, held -> abandons(member, held) ? null : shared(held, typed.read(held.record())))));
             }
-            return new FlatteningMulti<SharingSession.Acquired>(portions.map(List::iterator))
+            return new FlatteningMulti<SharingSession.Acquired>(portions.map(
+                            portion -> LazyIterators.map(portion, held -> abandons(member, held) ? null : held)))
                     .onItem()
                     .transformToUniAndConcatenate(
                             held -> decode(caller, held.record()).map(record -> shared(held, record)));
         });
+    }
+
+    /** Leaves the record to other members and returns true, if this one is stopping. */
+    private boolean abandons(SharingMember member, SharingSession.Acquired held) {
+        boolean isEnding = member.isEnding();
+        if (isEnding) {
+            bridge.own().runOnContext(go -> held.abandon());
+        }
+        return isEnding;
     }
 
     /** Wraps a record for the subscriber. Rejects a skipped record and returns null for it. */
@@ -427,7 +438,7 @@ public final class Consumer<K, V> {
     /**
      * Processes the records of a topic as a member of the group, and acknowledges each record when its work completes.
      *
-     * @param work called for each record. It must move blocking calls to a worker thread
+     * @param work called for each record. It must not block; pass such work to {@link Processing#blocking}
      */
     public Processing<K, V> process(
             String group, String topic, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
@@ -444,7 +455,9 @@ public final class Consumer<K, V> {
     public Processing<K, V> process(
             Membership membership, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
         return Processing.of(
-                membership, (plan, member, each) -> new ProcessingRun<>(plan, member, each, work).run(), this::run);
+                membership,
+                Processing.<K, V>oneByOne((one, call) -> call.subscribe(work.apply(one.get(0)))),
+                this::run);
     }
 
     /** Like {@link #process(Membership)}, with the default options. */
@@ -453,7 +466,7 @@ public final class Consumer<K, V> {
     }
 
     /**
-     * Returns a processing without work. Pass the work to {@link Processing#inBatches} or {@link
+     * Returns a processing without work. Pass the work to {@link Processing#blocking}, {@link Processing#inBatches} or {@link
      * Processing#inTransactions}.
      */
     public Processing<K, V> process(Membership membership) {
@@ -472,13 +485,15 @@ public final class Consumer<K, V> {
                     brokers,
                     options,
                     reader,
-                    plan.membership().settings());
+                    plan.membership().settings(),
+                    plan.terms());
             RecordWork<K, V> each = new RecordWork<>(
                     bridge,
                     caller,
                     records,
                     client.writer(),
-                    client.failureLog(plan.membership().group()));
+                    client.failureLog(plan.membership().group()),
+                    new CallThreads());
             String group = plan.membership().group();
             Object subscription = plan.membership().settings().subscription();
             return bridge.uni(caller, () -> lifecycle.open(member, caller).compose(open -> {

@@ -60,7 +60,27 @@ final class FailureLog {
                     describe(failure));
         } else if (step instanceof OnFailure.Skip) {
             log.warn("offset {} of {} is skipped", record.offset(), record.topicPartition(), failure);
+        } else if (step instanceof OnFailure.Recover) {
+            log.warn(
+                    "group {}: offset {} of {} goes to the rule's callback: {}",
+                    group,
+                    record.offset(),
+                    record.topicPartition(),
+                    describe(failure));
         }
+    }
+
+    static void brokenRule(Throwable failure, Throwable thrown) {
+        log.warn("the test of a failure rule has thrown on {}; the processing stops", describe(failure), thrown);
+    }
+
+    void cancelled(RawRecord first, int calls) {
+        log.warn(
+                "group {}: cancelling {} running call(s) on {} from offset {}, because this member gives up the partition; its next owner repeats them",
+                group,
+                calls,
+                first.topicPartition(),
+                first.offset());
     }
 
     private void logRetry(OnFailure.Retry retry, RawRecord record, Throwable failure) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.consume.AsyncRecords;
 import io.tailrace.client.internal.produce.SendTimeoutException;
 import java.time.Duration;
@@ -8,8 +9,10 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.errors.RecordDeserializationException;
 
 /**
@@ -42,6 +45,21 @@ public final class OnFailure {
 
     record Stop() implements Step {}
 
+    record Recover(Callback callback) implements Step {}
+
+    interface Callback {
+        void start(ConsumerRecord<?, ?> record, Throwable failure, Call call);
+    }
+
+    /** A callback that takes the place of a record's work, and the failure that it gets. */
+    record Recovery(Recover step, Throwable failure) {}
+
+    /** The callback of {@link #recoverBlocking}. */
+    @FunctionalInterface
+    public interface BlockingRecoverer<K, V> {
+        void accept(ConsumerRecord<K, V> record, Throwable failure) throws Exception;
+    }
+
     private record Case(Predicate<? super Throwable> matches, OnFailure rule) {}
 
     /**
@@ -52,15 +70,26 @@ public final class OnFailure {
 
         private final Map<OnFailure, Integer> counts = new IdentityHashMap<>(2);
 
-        /** Counts a failure, and returns the action to take: retry, dead letter, skip or stop. */
+        /** Counts a failure, and returns the action to take: retry, dead letter, callback, skip or stop. */
         Step add(OnFailure rules, Throwable failure) {
             boolean isOutage = failure instanceof AsyncRecords.UnavailableException
                     || !(failure instanceof RecordDeserializationException)
                             && SendTimeoutException.isRetriableSend(failure);
-            OnFailure rule = isOutage ? OUTAGE : rules.ruleFor(failure);
+            OnFailure rule;
+            try {
+                rule = isOutage ? OUTAGE : rules.ruleFor(failure);
+            } catch (Throwable broken) {
+                FailureLog.brokenRule(failure, broken);
+                return new Stop();
+            }
             return failure instanceof RecordDeserializationException
                     ? rule.after(1, false)
                     : rule.after(counts.merge(rule, 1, Integer::sum), true);
+        }
+
+        /** Returns the number of the next call, starting at 1. */
+        int attempt() {
+            return 1 + counts.values().stream().mapToInt(Integer::intValue).sum();
         }
 
         History copy() {
@@ -124,6 +153,29 @@ public final class OnFailure {
         return of(new DeadLetter(topic));
     }
 
+    /**
+     * Passes the record and its last failure to a callback, for example to mark an order as failed. The record counts as
+     * done when the result completes, and later records of its key wait for that. If the callback fails or times out, the
+     * processing fails.
+     *
+     * @param callback must not block, and must take the key and value types of the processing. It gets a record that
+     *     cannot be deserialized without key and value; the {@link RecordDeserializationException} has the bytes
+     */
+    public static <K, V> OnFailure recover(BiFunction<ConsumerRecord<K, V>, Throwable, ? extends Uni<?>> callback) {
+        return of(new Recover((record, failure, call) -> call.subscribe(callback.apply(typed(record), failure))));
+    }
+
+    /** Like {@link #recover}, for a callback that runs as {@link BlockingWork} does. */
+    public static <K, V> OnFailure recoverBlocking(BlockingRecoverer<K, V> callback) {
+        return of(new Recover((record, failure, call) ->
+                call.<Throwable>runBlocking(cause -> callback.accept(typed(record), cause), failure)));
+    }
+
+    @SuppressWarnings("unchecked") // rules have no type parameters; a wrong type fails the callback
+    private static <K, V> ConsumerRecord<K, V> typed(ConsumerRecord<?, ?> record) {
+        return (ConsumerRecord<K, V>) record;
+    }
+
     /** Logs the record's position. The record then counts as done. */
     public static OnFailure skip() {
         return of(new Skip());
@@ -158,7 +210,7 @@ public final class OnFailure {
                 rule);
     }
 
-    /** Like {@link #when(Class, OnFailure)}, for failures that pass a test, such as one for an HTTP status. */
+    /** Like {@link #when(Class, OnFailure)}, for failures that pass a test, such as one for an HTTP status. If the test throws, the processing fails. */
     public OnFailure when(Predicate<? super Throwable> test, OnFailure rule) {
         return new OnFailure(steps, concat(cases, List.of(new Case(test, rule))));
     }

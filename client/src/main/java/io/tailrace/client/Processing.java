@@ -3,11 +3,13 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.consume.WorkTerms;
 import io.tailrace.client.internal.records.RawRecord;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -32,6 +34,8 @@ public final class Processing<K, V> {
 
     private static final Logger log = LoggerFactory.getLogger(Processing.class);
     private static final int DEFAULT_PARALLELISM = 16;
+    private static final long DEFAULT_MAX_BUFFERED_BYTES = 32 << 20;
+    private static final Function<RawRecord, Object> BY_PARTITION = Processing::partition;
 
     /** Runs the work: record by record, in batches or in transactions. */
     interface Strategy<K, V> {
@@ -54,9 +58,12 @@ public final class Processing<K, V> {
         private Kind kind = Kind.RECORDS;
         private @Nullable Integer parallelism;
         private @Nullable Integer maxBatches;
-        private Function<RawRecord, Object> lane = Processing::partition;
+        private Function<RawRecord, Object> lane = BY_PARTITION;
         private OnFailure onFailure = OnFailure.DEFAULT;
         private @Nullable Duration timeout;
+        private @Nullable Duration stallTimeout;
+        private Duration revokeTimeout = WorkTerms.DEFAULT.revokeTimeout();
+        private long maxBufferedBytes = DEFAULT_MAX_BUFFERED_BYTES;
 
         private Plan(Membership membership, @Nullable Strategy<K, V> strategy) {
             this.membership = membership;
@@ -71,6 +78,9 @@ public final class Processing<K, V> {
             copy.lane = lane;
             copy.onFailure = onFailure;
             copy.timeout = timeout;
+            copy.stallTimeout = stallTimeout;
+            copy.revokeTimeout = revokeTimeout;
+            copy.maxBufferedBytes = maxBufferedBytes;
             return copy;
         }
 
@@ -87,8 +97,26 @@ public final class Processing<K, V> {
             return parallelism == null ? DEFAULT_PARALLELISM : parallelism;
         }
 
-        int maxBatches() {
-            return maxBatches == null ? 1 : maxBatches;
+        int maxCalls() {
+            return isInBatches() ? Objects.requireNonNullElse(maxBatches, 1) : parallelism();
+        }
+
+        boolean isInBatches() {
+            return kind == Kind.BATCHES;
+        }
+
+        boolean isByPartition() {
+            return lane.equals(BY_PARTITION);
+        }
+
+        long maxBufferedBytes() {
+            return maxBufferedBytes;
+        }
+
+        WorkTerms terms() {
+            Duration defaultStall = WorkTerms.DEFAULT.stallTimeout().plus(timeout == null ? Duration.ZERO : timeout);
+            return new WorkTerms(
+                    true, kind != Kind.TRANSACTIONS, revokeTimeout, stallTimeout == null ? defaultStall : stallTimeout);
         }
 
         /**
@@ -140,7 +168,43 @@ public final class Processing<K, V> {
         });
     }
 
-    private static void requirePositive(String method, int count) {
+    static <K, V> Strategy<K, V> oneByOne(Call.Work<K, V> work) {
+        return (plan, member, each) -> new ProcessingRun<>(plan, member, each, 1, Duration.ZERO, work).run();
+    }
+
+    /**
+     * Returns the number of the call that has received this record: 1 at first, and one more after each failure. The count
+     * starts again after a restart or a rebalance.
+     */
+    public static int attempt(ConsumerRecord<?, ?> record) {
+        return record instanceof RetriedRecord<?, ?> retried ? retried.attempt : 1;
+    }
+
+    /**
+     * Processes each record with a plain method that may block.
+     *
+     * <pre>{@code
+     * consumer.process("workers", "orders").blocking(order -> repository.save(order.value())).byKey().run()
+     * }</pre>
+     *
+     * @param work replaces work that was given to {@code process}
+     * @throws IllegalStateException after {@link #inBatches} or {@link #inTransactions}
+     */
+    public Processing<K, V> blocking(BlockingWork<? super ConsumerRecord<K, V>> work) {
+        if (plan.kind != Kind.RECORDS) {
+            throw new IllegalStateException(
+                    "blocking takes single records outside of transactions; for batches, use inBlockingBatches");
+        }
+        return with(Kind.RECORDS, oneByOne((one, call) -> call.runBlocking(work, one.get(0))));
+    }
+
+    private static void requirePositive(String method, Duration timeout) {
+        if (timeout.toMillis() < 1) {
+            throw new IllegalArgumentException(method + " takes 1 ms or more, not " + timeout);
+        }
+    }
+
+    private static void requirePositive(String method, long count) {
         if (count < 1) {
             throw new IllegalArgumentException(method + " takes 1 or more, not " + count);
         }
@@ -168,7 +232,7 @@ public final class Processing<K, V> {
 
     /** Processes the records of each partition in order. This is the default. */
     public Processing<K, V> byPartition() {
-        return with(next -> next.lane = Processing::partition);
+        return with(next -> next.lane = BY_PARTITION);
     }
 
     /** Starts records in order, without waiting for earlier ones to finish. */
@@ -185,13 +249,39 @@ public final class Processing<K, V> {
      * Cancels a call of the work that takes longer, and passes a {@link org.apache.kafka.common.errors.TimeoutException} to the {@linkplain
      * #onFailure failure rule}. By default there is no limit. In transactions the default is the producer's transaction timeout, and the
      * time starts again with each completed send. A call that times out because it waits for a send in an outage is
-     * repeated, and does not reach the rule.
+     * repeated, and does not reach the rule. {@link BlockingWork} is interrupted, and always reaches the rule when it has returned.
      */
     public Processing<K, V> withTimeout(Duration timeout) {
-        if (timeout.toMillis() < 1) {
-            throw new IllegalArgumentException("withTimeout takes 1 ms or more, not " + timeout);
-        }
+        requirePositive("withTimeout", timeout);
         return with(next -> next.timeout = timeout);
+    }
+
+    /**
+     * Sets how long running calls may take to finish when their partition moves to another member, or the subscription
+     * is cancelled. They are then cancelled, and the next owner repeats them. The default is ten seconds.
+     */
+    public Processing<K, V> withRevokeTimeout(Duration timeout) {
+        requirePositive("withRevokeTimeout", timeout);
+        return with(next -> next.revokeTimeout = timeout);
+    }
+
+    /**
+     * Sets how long one record, with its retries, may hold back its partition's committed offset. The log and {@link
+     * TailraceClient#health} then name it. The default is one minute, plus the time of {@link #withTimeout}.
+     */
+    public Processing<K, V> withStallTimeout(Duration timeout) {
+        requirePositive("withStallTimeout", timeout);
+        return with(next -> next.stallTimeout = timeout);
+    }
+
+    /**
+     * Limits the heap of the unfinished records of all partitions, before deserialization. One partition may use half of
+     * it. A larger record is still processed. The default is 32 MiB. {@linkplain ClientOptions#maxFetchBytes Fetch
+     * responses} are not included.
+     */
+    public Processing<K, V> withMaxBufferedBytes(long bytes) {
+        requirePositive("withMaxBufferedBytes", bytes);
+        return with(next -> next.maxBufferedBytes = bytes);
     }
 
     /**
@@ -215,12 +305,23 @@ public final class Processing<K, V> {
      */
     public Processing<K, V> inBatches(
             int records, Duration wait, Function<? super List<ConsumerRecord<K, V>>, ? extends Uni<?>> work) {
+        return batches(records, wait, (batch, call) -> call.subscribe(work.apply(batch)));
+    }
+
+    /** Like {@link #inBatches}, with a plain method that may block. */
+    public Processing<K, V> inBlockingBatches(
+            int records, Duration wait, BlockingWork<? super List<ConsumerRecord<K, V>>> work) {
+        return batches(records, wait, (batch, call) -> call.runBlocking(work, batch));
+    }
+
+    private Processing<K, V> batches(int records, Duration wait, Call.Work<K, V> work) {
         if (records < 1 || wait.isNegative()) {
             throw new IllegalArgumentException(
                     "inBatches takes 1 record or more and no negative time, not " + records + " and " + wait);
         }
-        return with(Kind.BATCHES, (chosen, member, each) -> new BatchRun<>(chosen, member, each, records, wait, work)
-                .run());
+        return with(
+                Kind.BATCHES,
+                (chosen, member, each) -> new ProcessingRun<>(chosen, member, each, records, wait, work).run());
     }
 
     /**
@@ -252,12 +353,7 @@ public final class Processing<K, V> {
             Producer<L, W> producer,
             BiFunction<? super ConsumerRecord<K, V>, OpenTransaction<L, W>, ? extends Uni<?>> work) {
         return with(Kind.TRANSACTIONS, (chosen, member, each) -> new TransactedRun<>(
-                        chosen,
-                        member,
-                        each,
-                        producer,
-                        1,
-                        (one, transaction) -> each.call(one.get(0), record -> work.apply(record, transaction)))
+                        chosen, member, each, producer, 1, (one, transaction) -> work.apply(one.get(0), transaction))
                 .run());
     }
 
@@ -274,18 +370,13 @@ public final class Processing<K, V> {
             BiFunction<? super List<ConsumerRecord<K, V>>, OpenTransaction<L, W>, ? extends Uni<?>> work) {
         requirePositive("inTransactionalBatches", records);
         return with(Kind.TRANSACTIONS, (chosen, member, each) -> new TransactedRun<>(
-                        chosen,
-                        member,
-                        each,
-                        producer,
-                        records,
-                        (batch, transaction) -> each.call(batch, readable -> work.apply(readable, transaction)))
+                        chosen, member, each, producer, records, work::apply)
                 .run());
     }
 
     /**
      * Joins the group and processes its records. Work starts on the Vert.x context that subscribes, or on an event loop if there is none.
-     * Cancel the subscription to stop: work that has started then has ten seconds to finish and commit.
+     * Cancel the subscription to stop: work that has started then has {@linkplain #withRevokeTimeout ten seconds} to finish and commit.
      *
      * @return completes when the client closes gracefully, and fails with the first failure that no rule handles. A
      *     {@link RecordFailedException} names the record, and {@link TailraceClient#health} reports the failure.

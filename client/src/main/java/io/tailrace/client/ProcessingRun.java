@@ -1,196 +1,405 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import io.smallrye.mutiny.Uni;
-import io.tailrace.client.Lanes.Job;
-import io.tailrace.client.OnFailure.Retry;
+import io.tailrace.client.OnFailure.History;
 import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
+import io.tailrace.client.Schedule.Item;
+import io.tailrace.client.Schedule.Partition;
 import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.FinishedOffsets;
 import io.tailrace.client.internal.consume.GroupMember;
-import io.tailrace.client.internal.consume.GroupMember.Delivered;
 import io.tailrace.client.internal.records.RawRecord;
-import io.tailrace.client.internal.records.RawRecords.Origin;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.internal.Record;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.Predicate;
+import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a {@link Processing} record by record. It reads ahead in each partition, so that slow work in one partition does
- * not block the others.
- *
- * <p>The member runs on the client's context and passes its records in bulk to the subscriber's context, where all
- * scheduling happens. A thread switch for each record would cost many times more than the record itself.
+ * Runs a {@link Processing} without transactions: it starts the calls that its {@link Schedule} allows, and applies the
+ * failure rule. A single record is a batch of one. It runs only on the subscriber's context.
  */
-final class ProcessingRun<K, V> {
-
-    /** A partition is paused when this many of its records wait, and resumed at half that number. */
-    private static final int MAX_WAITING = 1_000;
+final class ProcessingRun<K, V> implements PortionReader.Receiver {
 
     /** How long work that completes synchronously may occupy the event loop before other tasks run. */
     static final long TURN_NANOS = 1_000_000;
 
-    /** A record, and the ledger that tracks its acknowledgement. */
-    private record Item(RawRecord record, AckLedger ledger) {}
+    /** A partition with this many waiting records is read further only to find keys for free slots. */
+    private static final int ENOUGH_WAITING = 1_000;
 
-    private final Context own;
-    private final Context user;
+    private static final Duration CONFIRMATION_POLL = Duration.ofMillis(200);
+
+    /** Records that were taken together. They keep their lanes until all are settled, but no slot during a pause. */
+    private static final class Job {
+
+        final List<Schedule.Lane> lanes;
+
+        /** The unsettled records, in order. */
+        final Deque<Item> items;
+
+        @Nullable
+        History history;
+
+        /** The failures of the whole batch, once its records are tried one at a time. */
+        @Nullable
+        History batchHistory;
+
+        /** The record whose rule has ended in a callback, which the next call runs. */
+        @Nullable
+        Item recovered;
+
+        OnFailure.@Nullable Recovery recovery;
+
+        @Nullable
+        Call call;
+
+        /** The timer of the pause before a retry, or -1. */
+        long timer = -1;
+
+        Job(Schedule.Batch batch) {
+            lanes = batch.lanes();
+            items = new ArrayDeque<>(batch.items());
+        }
+    }
+
     private final Plan<K, V> plan;
     private final GroupMember member;
     private final RecordWork<K, V> records;
-    private final Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work;
-    private final Lanes<Object, Item> lanes;
-    private final Map<TopicPartition, Integer> waiting = new HashMap<>();
+    private final int maxRecords;
+    private final Duration linger;
+    private final Call.Work<K, V> work;
+    private final Schedule schedule;
+    private final PortionReader portions;
     private final Promise<Void> end = Promise.promise();
+    private final Map<AckLedger, Partition> partitions = new HashMap<>();
+    private final Set<Job> jobs = new LinkedHashSet<>();
+    private final Deque<Job> dueRetries = new ArrayDeque<>();
 
-    /** True while {@link #begin()} is on the stack, to prevent recursion. */
-    private boolean isBeginning;
+    /** The cause with which calls on a lost partition end. It is no failure of the work. */
+    private final Throwable revoked = new CancellationException("the partition was revoked");
+
+    private int freeSlots;
+    private long lingerTimer = -1;
+    private boolean hasLingered;
+
+    /** Retries and new records take turns, so that neither can starve the other. */
+    private boolean isTurnOfRetries;
+
+    /** True while {@link #advance} is on the stack, or has scheduled its own continuation. */
+    private boolean isAdvancing;
 
     ProcessingRun(
             Plan<K, V> plan,
             GroupMember member,
             RecordWork<K, V> records,
-            Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
-        this.own = records.bridge().own();
-        this.user = records.user();
+            int maxRecords,
+            Duration linger,
+            Call.Work<K, V> work) {
         this.plan = plan;
         this.member = member;
         this.records = records;
+        this.maxRecords = maxRecords;
+        this.linger = linger;
         this.work = work;
-        this.lanes = new Lanes<>(plan.parallelism());
+        this.freeSlots = plan.maxCalls();
+        this.schedule = new Schedule(plan.lane(), plan.isByPartition() ? Long.MAX_VALUE : FinishedOffsets.MAX_BITS);
+        this.portions = new PortionReader(member, records, plan.maxBufferedBytes(), this, end);
     }
 
     /** Completes when the stream does, and fails with the first failure that no rule handles. */
     Future<Void> run() {
-        read();
+        records.user().runOnContext(go -> portions.read());
         return end.future();
     }
 
-    private void read() {
-        if (end.future().isComplete()) {
-            return;
-        }
-        member.next().onComplete(portion -> {
-            if (portion.failed()) {
-                end.tryFail(portion.cause());
-            } else if (portion.result().isEmpty()) {
-                end.tryComplete();
-            } else {
-                user.runOnContext(here -> {
-                    portion.result().forEach(this::add);
-                    begin();
-                    own.runOnContext(next -> read());
-                });
-            }
-        });
+    // Input
+
+    @Override
+    public void add(List<RawRecord> arrived, AckLedger ledger) {
+        Partition partition = partitions.computeIfAbsent(ledger, Partition::new);
+        arrived.forEach(record -> schedule.add(partition, record));
     }
 
-    // The methods below run on the subscriber's context.
+    @Override
+    public long bytes(AckLedger ledger) {
+        return Objects.requireNonNull(partitions.get(ledger)).bytes();
+    }
 
-    private void add(Delivered delivered) {
-        Origin origin = delivered.records().origin();
-        for (Record each : delivered.records().all()) {
-            if (waiting.merge(origin.partition(), 1, Integer::sum) == MAX_WAITING) {
-                own.runOnContext(there -> member.hold(origin.partition(), this));
+    @Override
+    public boolean hasEnough(AckLedger ledger) {
+        Partition partition = Objects.requireNonNull(partitions.get(ledger));
+        boolean needsKeys = freeSlots > 0 && schedule.available() < maxRecords && !plan.isByPartition();
+        return partition.isFull()
+                || !needsKeys && partition.waiting() >= Math.max(ENOUGH_WAITING, (long) maxRecords * plan.maxCalls());
+    }
+
+    @Override
+    public void cancel(AckLedger ledger) {
+        schedule.drop(Objects.requireNonNull(partitions.remove(ledger)));
+        List<Call> calls = new ArrayList<>();
+        RawRecord first = null;
+        for (Job job : jobs) {
+            Item lost = job.items.stream()
+                    .filter(item -> item.ledger().equals(ledger))
+                    .findFirst()
+                    .orElse(null);
+            if (lost != null && job.call != null && job.call.isRunning()) {
+                calls.add(job.call);
+                first = first == null || lost.record.offset() < first.offset() ? lost.record : first;
+            } else if (lost != null && job.timer >= 0 && records.user().owner().cancelTimer(job.timer)) {
+                endPause(job);
             }
-            RawRecord record = RawRecord.copy(origin, each);
-            lanes.add(plan.lane().apply(record), new Item(record, delivered.ledger()));
+        }
+        if (first != null) {
+            records.failures().cancelled(first, calls.size());
+        }
+        calls.forEach(call -> call.cancel(revoked));
+        advance();
+    }
+
+    // Scheduling
+
+    @Override
+    public void advance() {
+        if (!isAdvancing) {
+            isAdvancing = true;
+            startJobs();
         }
     }
 
-    private void begin() {
-        if (isBeginning) {
-            return;
-        }
-        isBeginning = true;
+    private void startJobs() {
+        portions.read();
         long untilNanos = System.nanoTime() + TURN_NANOS;
-        try {
-            for (Job<Object, Item> job = lanes.next(); job != null; job = lanes.next()) {
-                begin(job);
-                if (System.nanoTime() - untilNanos > 0) {
-                    user.runOnContext(nextTurn -> begin());
-                    return;
-                }
+        if (!member.isConfirmed() && !end.future().isComplete()) {
+            records.after(CONFIRMATION_POLL, this::startJobs);
+            return;
+        }
+        while (freeSlots > 0 && !end.future().isComplete() && startJob()) {
+            if (freeSlots > 0 && System.nanoTime() - untilNanos > 0) {
+                records.user().runOnContext(nextTurn -> startJobs());
+                return;
             }
-        } finally {
-            isBeginning = false;
         }
+        isAdvancing = false;
+        portions.read();
     }
 
-    private void begin(Job<Object, Item> job) {
-        TopicPartition partition = partition(job.item());
-        if (waiting.merge(partition, -1, Integer::sum) == MAX_WAITING / 2) {
-            own.runOnContext(there -> member.release(partition, this));
-        }
-        if (!end.future().isComplete() && job.item().ledger().begin()) {
-            attempt(job, null);
+    private boolean startJob() {
+        Job job;
+        if (!dueRetries.isEmpty() && (isTurnOfRetries || !isBatchDue())) {
+            isTurnOfRetries = false;
+            job = dueRetries.remove();
+            retain(job, AckLedger::resume);
+        } else if (isBatchDue()) {
+            isTurnOfRetries = true;
+            resetLinger();
+            job = new Job(schedule.take(maxRecords));
+            jobs.add(job);
+            retain(job, AckLedger::begin);
         } else {
-            // The processing has ended or the partition is revoked, so its next owner gets this record.
-            lanes.done(job.lane());
+            linger();
+            return false;
+        }
+        freeSlots--;
+        attempt(job);
+        return true;
+    }
+
+    private boolean isBatchDue() {
+        return schedule.available() >= maxRecords
+                || schedule.available() > 0
+                        && (hasLingered
+                                || schedule.anyAvailable(
+                                        partition -> partition.isFull() || portions.lacksRoom(partition.ledger)));
+    }
+
+    private void linger() {
+        if (schedule.available() == 0) {
+            resetLinger();
+        } else if (lingerTimer < 0) {
+            lingerTimer = records.after(linger, () -> {
+                hasLingered = true;
+                advance();
+            });
         }
     }
 
-    /** @param history null before the first failure */
-    private void attempt(Job<Object, Item> job, OnFailure.@Nullable History history) {
-        RawRecord record = job.item().record();
-        Uni<?> call = records.call(record, decoded -> records.within(plan.timeout(), work.apply(decoded)));
-        records.run(record, call, failure -> {
-            if (failure == null) {
-                done(job);
+    private void resetLinger() {
+        if (lingerTimer >= 0) {
+            records.user().owner().cancelTimer(lingerTimer);
+        }
+        lingerTimer = -1;
+        hasLingered = false;
+    }
+
+    /** Leaves the records whose ledger fails the test to the partition's next owner. */
+    private void retain(Job job, Predicate<AckLedger> test) {
+        for (int i = job.items.size(); i > 0; i--) {
+            Item item = job.items.remove();
+            if (test.test(item.ledger())) {
+                job.items.add(item);
             } else {
-                failed(job, history == null ? new OnFailure.History() : history, failure);
+                forget(job, item);
+            }
+        }
+    }
+
+    private void forget(Job job, Item item) {
+        schedule.remove(item);
+        if (item.equals(job.recovered)) {
+            job.recovered = null;
+            job.recovery = null;
+        }
+    }
+
+    // Calls
+
+    private void attempt(Job job) {
+        if (job.items.isEmpty()) {
+            jobs.remove(job);
+            schedule.release(job.lanes);
+            freeSlots++;
+            advance();
+            return;
+        }
+        List<Item> batch = job.recovered != null
+                ? List.of(job.recovered)
+                : job.batchHistory != null || job.items.size() == 1
+                        ? List.of(job.items.element())
+                        : List.copyOf(job.items);
+        RawRecord first = batch.get(0).record;
+        Call call = new Call(records, plan.timeout(), failure -> ended(job, batch, failure));
+        job.call = call;
+        if (job.recovery != null) {
+            records.recover(call, first, job.recovery);
+        } else {
+            List<RawRecord> input = batch.size() == 1
+                    ? List.of(first)
+                    : batch.stream().map(item -> item.record).toList();
+            call.start(plan.isInBatches() ? null : first, records.decode(input, job.history), work);
+        }
+    }
+
+    private void ended(Job job, List<Item> batch, @Nullable Throwable failure) {
+        boolean isDecoded = Objects.requireNonNull(job.call).isDecoded();
+        job.call = null;
+        if (failure == null) {
+            settle(job, batch);
+        } else if (failure.equals(revoked) || batch.stream().anyMatch(item -> isAbandoned(item.ledger()))) {
+            proceed(job);
+        } else if (!isDecoded && batch.size() > 1 && failure instanceof RecordDeserializationException unreadable) {
+            failed(
+                    job,
+                    batch.stream()
+                            .filter(item -> item.record.offset() == unreadable.offset()
+                                    && item.record.topicPartition().equals(unreadable.topicPartition()))
+                            .findFirst()
+                            .map(List::of)
+                            .orElse(batch),
+                    failure);
+        } else {
+            failed(job, batch, failure);
+        }
+    }
+
+    private boolean isAbandoned(AckLedger ledger) {
+        return end.future().isComplete() || ledger.cancelled().isComplete();
+    }
+
+    private void settle(Job job, List<Item> finished) {
+        for (Item item : finished) {
+            item.ledger().acknowledged(item.record.offset());
+            job.items.remove(item);
+            forget(job, item);
+        }
+        if (job.batchHistory != null) {
+            job.history = job.batchHistory.copy();
+        }
+        proceed(job);
+    }
+
+    /** Continues with the job's other records. That needs a new task, or a large batch could overflow the stack. */
+    private void proceed(Job job) {
+        if (job.items.isEmpty()) {
+            attempt(job);
+            return;
+        }
+        records.user().runOnContext(later -> {
+            retain(job, ledger -> {
+                boolean isAbandoned = isAbandoned(ledger);
+                if (isAbandoned) {
+                    ledger.giveUp();
+                }
+                return !isAbandoned;
+            });
+            if (job.items.isEmpty() || member.isConfirmed()) {
+                attempt(job);
+            } else {
+                pause(job, Duration.ZERO);
             }
         });
     }
 
-    private void done(Job<Object, Item> job) {
-        job.item().ledger().acknowledged(job.item().record().offset());
-        lanes.done(job.lane());
-        begin();
-    }
+    // Failures
 
-    private void failed(Job<Object, Item> job, OnFailure.History history, Throwable failure) {
-        if (end.future().isComplete() || job.item().ledger().isLost()) {
-            abandon(job);
-            return;
-        }
-        Step step = history.add(plan.onFailure(), failure);
-        if (step instanceof Retry retry) {
-            records.failures().report(step, job.item().record(), failure);
-            records.after(retry.pause(), () -> {
-                if (end.future().isComplete() || job.item().ledger().isLost()) {
-                    abandon(job);
+    private void failed(Job job, List<Item> batch, Throwable failure) {
+        History history = job.history == null ? new History() : job.history;
+        job.history = history;
+        Step step = history.add(job.recovery == null ? plan.onFailure() : OnFailure.DEFAULT, failure);
+        Item first = batch.get(0);
+        if (step instanceof OnFailure.Retry retry) {
+            records.failures().report(step, first.record, failure);
+            pause(job, retry.pause());
+        } else if (step instanceof OnFailure.Stop) {
+            stop(job, records.failures().stop(first.record, batch.size(), failure));
+        } else if (batch.size() > 1) {
+            job.batchHistory = history.copy();
+            proceed(job);
+        } else if (step instanceof OnFailure.Recover recover) {
+            records.failures().report(step, first.record, failure);
+            job.recovered = first;
+            job.recovery = new OnFailure.Recovery(recover, failure);
+            proceed(job);
+        } else {
+            records.giveUp(step, first.record, first.ledger(), failure, cause -> {
+                if (cause == null) {
+                    settle(job, batch);
                 } else {
-                    attempt(job, history);
+                    stop(job, cause);
                 }
             });
-            return;
         }
-        records.giveUp(step, job.item().record(), job.item().ledger(), failure, cause -> {
-            if (cause == null) {
-                done(job);
-            } else {
-                end.tryFail(cause);
-                job.item().ledger().giveUp();
-            }
+    }
+
+    private void stop(Job job, Throwable failure) {
+        end.tryFail(failure);
+        proceed(job);
+    }
+
+    private void pause(Job job, Duration pause) {
+        job.items.forEach(item -> item.ledger().suspend());
+        job.timer = records.after(pause, () -> {
+            endPause(job);
+            advance();
         });
+        freeSlots++;
+        advance();
     }
 
-    /** Drops a job without acknowledging its record, which the partition's next owner then gets. */
-    private void abandon(Job<Object, Item> job) {
-        job.item().ledger().giveUp();
-        lanes.done(job.lane());
-        begin();
-    }
-
-    private static TopicPartition partition(Item item) {
-        return item.record().topicPartition();
+    private void endPause(Job job) {
+        job.timer = -1;
+        dueRetries.add(job);
     }
 }

@@ -160,9 +160,14 @@ public final class Producer<K, V> {
         return new Outgoing(
                 record.topic(),
                 record.partition(),
-                record.timestamp() == null ? System.currentTimeMillis() : record.timestamp(),
+                record.timestamp() == null ? currentTimestamp() : record.timestamp(),
                 keys.serialize(record.topic(), record.headers(), record.key()),
                 values.serialize(record.topic(), record.headers(), record.value()),
                 record.headers().toArray());
+    }
+
+    /** Returns the timestamp for a record that is written now. */
+    static long currentTimestamp() {
+        return System.currentTimeMillis();
     }
 }

@@ -2,92 +2,63 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
-import io.smallrye.mutiny.subscription.Cancellable;
 import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.internal.consume.AckLedger;
 import io.tailrace.client.internal.consume.RecordDecoder;
 import io.tailrace.client.internal.produce.DeadLetters;
 import io.tailrace.client.internal.produce.Outgoing;
-import io.tailrace.client.internal.produce.SendTimeoutException;
 import io.tailrace.client.internal.produce.Writer;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.runtime.Bridge;
-import io.tailrace.client.internal.runtime.Traces;
 import io.vertx.core.Context;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The code that all kinds of {@link Processing} share: it calls the application's work, and applies failure rules. It
+ * The code that all kinds of {@link Processing} share: it decodes records, and applies failure rules. It
  * runs only on the subscriber's context.
  */
 record RecordWork<K, V>(
-        Bridge bridge, Context user, RecordDecoder<K, V> records, Writer deadLetters, FailureLog failures) {
+        Bridge bridge,
+        Context user,
+        RecordDecoder<K, V> records,
+        Writer deadLetters,
+        FailureLog failures,
+        CallThreads threads) {
 
-    /** Deserializes the record when subscribed, and calls the work unless the record is skipped. */
-    Uni<?> call(RawRecord raw, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
-        return records.decode(raw)
-                .chain(record -> record == null
-                        ? Uni.createFrom().voidItem()
-                        : work.apply(record).replaceWithVoid());
+    /** Deserializes the records of a call when subscribed. The list lacks the skipped ones. */
+    Uni<List<ConsumerRecord<K, V>>> decode(List<RawRecord> batch, OnFailure.@Nullable History history) {
+        Uni<List<ConsumerRecord<K, V>>> decoded = records.decodeAll(batch);
+        int attempt = history == null ? 1 : history.attempt();
+        return attempt == 1
+                ? decoded
+                : decoded.map(all -> all.stream()
+                        .<ConsumerRecord<K, V>>map(record -> new RetriedRecord<>(record, attempt))
+                        .collect(Collectors.toCollection(ArrayList::new)));
     }
 
-    /** Like {@link #call(RawRecord, Function)}, for a batch. */
-    Uni<?> call(List<RawRecord> batch, Function<? super List<ConsumerRecord<K, V>>, ? extends Uni<?>> work) {
-        return records.decodeAll(batch)
-                .chain(readable -> readable.isEmpty()
-                        ? Uni.createFrom().voidItem()
-                        : work.apply(readable).replaceWithVoid());
-    }
-
-    /**
-     * Returns work that is cancelled and fails if it takes longer than the timeout. If it has been waiting for one send
-     * for a tenth of that time, the brokers are the cause, and it fails as that send would in an outage.
-     */
-    Uni<?> within(@Nullable Duration timeout, Uni<?> work) {
-        if (timeout == null) {
-            return work;
-        }
-        return Uni.createFrom().<Void>emitter(result -> {
-            Cancellable running = work.subscribe().with(done -> result.complete(null), result::fail);
-            long timer = user.owner()
-                    .setTimer(
-                            timeout.toMillis(),
-                            late -> result.fail(
-                                    bridge.cancel(running) > timeout.toNanos() / 10
-                                            ? new SendTimeoutException(
-                                                    "the work was still waiting for a send after " + timeout.toMillis()
-                                                            + " ms",
-                                                    null)
-                                            : timedOut(timeout)));
-            result.onTermination(() -> {
-                user.owner().cancelTimer(timer);
-                running.cancel();
-            });
-        });
+    /** Starts the callback with which a rule ends. It gets an unreadable record without key and value. */
+    void recover(Call call, RawRecord raw, OnFailure.Recovery recovery) {
+        RawRecord empty = new RawRecord(raw.origin(), raw.offset(), raw.timestamp(), raw.headers(), null, null);
+        call.start(
+                raw,
+                records.decodeAll(List.of(raw))
+                        .onFailure(RecordDeserializationException.class)
+                        .recoverWithUni(() -> records.decodeAll(List.of(empty))),
+                (one, same) -> recovery.step().callback().start(one.get(0), recovery.failure(), same));
     }
 
     static TimeoutException timedOut(Duration timeout) {
         return new TimeoutException("the work did not finish within " + timeout.toMillis() + " ms");
-    }
-
-    /** Like {@link #run(Uni, Consumer)}, as a part of the record's trace. */
-    void run(RawRecord raw, Uni<?> work, Consumer<@Nullable Throwable> onEnd) {
-        if (!bridge.traces().isOn()) {
-            run(work, onEnd);
-            return;
-        }
-        Traces.Work traced = bridge.traces().begin(user, raw);
-        traced.context()
-                .runOnContext(
-                        go -> run(work.onItemOrFailure().invoke((done, failure) -> traced.ended(failure)), onEnd));
     }
 
     /** @param onEnd receives the failure, or null: at once if the work completes at once, otherwise in a later task */
@@ -105,22 +76,20 @@ record RecordWork<K, V>(
         isSubscribed[0] = true;
     }
 
-    /** Runs the task on the user's context after a pause. */
-    void after(Duration pause, Runnable task) {
-        user.owner().setTimer(Math.max(1, pause.toMillis()), due -> user.runOnContext(later -> task.run()));
+    /** Runs the task on the user's context after a pause. Returns the id of the timer. */
+    long after(Duration pause, Runnable task) {
+        return user.owner().setTimer(Math.max(1, pause.toMillis()), due -> user.runOnContext(later -> task.run()));
     }
 
     /**
-     * Applies the action that follows the retries, outside of a transaction: writes a dead letter, skips the record, or
-     * fails to end the processing.
+     * Applies the action that follows the retries, outside of a transaction: writes a dead letter, or skips the record.
      *
      * @param onEnd receives the failure that ends the processing, or null if the record may be acknowledged
      */
     void giveUp(Step step, RawRecord record, AckLedger ledger, Throwable failure, Consumer<@Nullable Throwable> onEnd) {
         if (step instanceof OnFailure.DeadLetter letter) {
             writeLetter(letter, record, ledger, failure, new OnFailure.History(), onEnd);
-        } else if (step instanceof OnFailure.Stop) {
-            onEnd.accept(failures.stop(record, 1, failure));
+
         } else {
             failures.report(step, record, failure);
             onEnd.accept(null);
@@ -153,13 +122,18 @@ record RecordWork<K, V>(
         });
     }
 
-    /** Builds the dead letters to try for a record, from the one with the most headers to the one with the fewest. */
+    /**
+     * Builds the dead letters to try for a record, from the one with the most headers to the one with the fewest. They
+     * have the current time, because retention would delete the letter of an old record at once.
+     */
     static List<Outgoing> letters(String topic, RawRecord record, Throwable failure) {
         byte[] key = Utils.toNullableArray(record.key());
         byte[] value = Utils.toNullableArray(record.value());
-        return DeadLetters.headers(record.headers(), record.topicPartition(), record.offset(), failure).stream()
-                .map(headers ->
-                        new Outgoing(topic, null, record.timestamp(), key, value, headers.toArray(new Header[0])))
+        return DeadLetters.headers(
+                        record.headers(), record.topicPartition(), record.offset(), record.timestamp(), failure)
+                .stream()
+                .map(headers -> new Outgoing(
+                        topic, null, Producer.currentTimestamp(), key, value, headers.toArray(new Header[0])))
                 .toList();
     }
 }

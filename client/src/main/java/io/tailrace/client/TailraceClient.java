@@ -51,6 +51,9 @@ public final class TailraceClient {
      */
     private static final Duration BROKER_TIMEOUT_MARGIN = Duration.ofSeconds(15);
 
+    /** The checks of {@link #health} have a much shorter timeout, so only a blocked event loop exceeds this one. */
+    private static final long HEALTH_TIMEOUT_MS = 8_000;
+
     private final Bridge bridge;
     private final ClientOptions options;
     private final Brokers brokers;
@@ -141,7 +144,11 @@ public final class TailraceClient {
      * few seconds, so a readiness probe can wait for it.
      */
     public Uni<ClientHealth> health() {
-        return bridge.uni(() -> new HealthCheck(vertx, brokers, lifecycle).run());
+        Uni<ClientHealth> check = bridge.uni(() -> new HealthCheck(vertx, brokers, lifecycle).run());
+        ClientHealth blocked = new ClientHealth(
+                Optional.of("an event loop of the client is blocked; pass work that waits to Processing.blocking"),
+                List.of());
+        return bridge.orAfter(HEALTH_TIMEOUT_MS, blocked, check);
     }
 
     /**

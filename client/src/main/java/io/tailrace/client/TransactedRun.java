@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.ProducerFencedException;
@@ -44,22 +45,19 @@ import org.slf4j.LoggerFactory;
  * each {@link Backlog}, as soon as it contains no writes of unfinished tasks. After an abort, the next transaction
  * writes the outputs of each {@link WorkCall} again, in the same order for each key or partition.
  */
-final class TransactedRun<L, W> {
+final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
 
     private static final Logger log = LoggerFactory.getLogger(TransactedRun.class);
     private static final Duration TICK = Duration.ofMillis(50);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
-    /** Reading pauses when the uncommitted records of all partitions have this many bytes, unless the run is idle. */
-    private static final long MAX_BYTES = 32 << 20;
-
     private final Plan<?, ?> plan;
     private final OnFailure onFailure;
     private final GroupMember member;
-    private final RecordWork<?, ?> records;
+    private final RecordWork<K, V> records;
     private final Producer<L, W> producer;
     private final int batchSize;
-    private final BiFunction<List<RawRecord>, OpenTransaction<L, W>, Uni<?>> work;
+    private final BiFunction<List<ConsumerRecord<K, V>>, OpenTransaction<L, W>, Uni<?>> work;
     private final Promise<Void> end = Promise.promise();
     private final PortionReader portions;
     private final Map<AckLedger, Backlog> backlogs = new LinkedHashMap<>();
@@ -88,10 +86,10 @@ final class TransactedRun<L, W> {
     TransactedRun(
             Plan<?, ?> plan,
             GroupMember member,
-            RecordWork<?, ?> records,
+            RecordWork<K, V> records,
             Producer<L, W> producer,
             int batchSize,
-            BiFunction<List<RawRecord>, OpenTransaction<L, W>, Uni<?>> work) {
+            BiFunction<List<ConsumerRecord<K, V>>, OpenTransaction<L, W>, Uni<?>> work) {
         this.plan = plan;
         this.onFailure = plan.onFailure().equals(OnFailure.DEFAULT)
                 ? OnFailure.stop().when(TransactedRun::isRetriable, OnFailure.retryForever(RETRY_PAUSE, RETRY_PAUSE))
@@ -101,11 +99,11 @@ final class TransactedRun<L, W> {
         this.producer = producer;
         this.batchSize = batchSize;
         this.work = work;
-        this.portions = new PortionReader(member, records, this::add, end, this::arrived);
+        this.portions = new PortionReader(member, records, plan.maxBufferedBytes(), this, end);
     }
 
     Future<Void> run() {
-        records.user().runOnContext(go -> arrived());
+        records.user().runOnContext(go -> resume());
         return end.future().onComplete(ended -> records.user().runOnContext(go -> advance()));
     }
 
@@ -119,7 +117,8 @@ final class TransactedRun<L, W> {
 
     // Input
 
-    private void add(List<RawRecord> arrived, AckLedger ledger) {
+    @Override
+    public void add(List<RawRecord> arrived, AckLedger ledger) {
         Backlog backlog = backlogs.computeIfAbsent(
                 ledger, first -> new Backlog(arrived.get(0).topicPartition(), ledger));
         for (int i = 0; i < arrived.size(); i += batchSize) {
@@ -127,28 +126,45 @@ final class TransactedRun<L, W> {
             Object lane = batchSize > 1 ? backlog : plan.lane().apply(batch.get(0));
             backlog.add(new Task(backlog, batch, lane, transactions));
         }
-        holdIfFull(backlog);
         needsTransaction = true;
     }
 
-    private void arrived() {
-        advance();
-        if (!end.future().isComplete()
-                && (!isBusy
-                        || backlogs.values().stream().mapToLong(Backlog::bytes).sum() < MAX_BYTES)) {
-            portions.read();
-        }
+    @Override
+    public long bytes(AckLedger ledger) {
+        Backlog backlog = backlogs.get(ledger);
+        return backlog == null ? 0 : backlog.heapBytes();
     }
 
-    private void holdIfFull(Backlog backlog) {
-        if (backlog.isHeld != backlog.isFull()) {
-            backlog.isHeld = backlog.isFull();
-            records.bridge()
-                    .own()
-                    .runOnContext(
-                            backlog.isHeld
-                                    ? there -> member.hold(backlog.partition, backlog)
-                                    : there -> member.release(backlog.partition, backlog));
+    @Override
+    public boolean hasEnough(AckLedger ledger) {
+        Backlog backlog = backlogs.get(ledger);
+        return backlog != null && backlog.isFull();
+    }
+
+    @Override
+    public void cancel(AckLedger ledger) {
+        List<WorkCall> calls = running.stream()
+                .filter(call -> call.task.backlog.ledger.equals(ledger) && call.isRunning())
+                .toList();
+        if (!calls.isEmpty()) {
+            records.failures().cancelled(calls.get(0).task.records.get(0), calls.size());
+        }
+        calls.forEach(call -> discardCall(call.task));
+        dropCancelled();
+        advance();
+    }
+
+    /** Drops the backlogs of lost partitions, unless a transaction that is ending still needs them. */
+    private void dropCancelled() {
+        RunTransaction open = openTransaction();
+        for (Backlog backlog : List.copyOf(backlogs.values())) {
+            needsTransaction |= backlog.ledger.isRevoked();
+            if (backlog.ledger.cancelled().isComplete() && (open != null || transaction == null)) {
+                if (open != null && backlog.hasWritten()) {
+                    open.abort();
+                }
+                drop(backlog);
+            }
         }
     }
 
@@ -157,7 +173,6 @@ final class TransactedRun<L, W> {
             discardCall(task);
         }
         backlog.abandon();
-        holdIfFull(backlog);
         backlogs.remove(backlog.ledger);
         runnable.remove(backlog);
     }
@@ -165,7 +180,8 @@ final class TransactedRun<L, W> {
     // Scheduling
 
     /** Starts tasks, and begins or commits a transaction. Called after each event. */
-    private void advance() {
+    @Override
+    public void advance() {
         RunTransaction open = openTransaction();
         if (isAdvancing) {
             return;
@@ -245,8 +261,16 @@ final class TransactedRun<L, W> {
         running.add(call);
         open.started.add(call);
         if (isNew) {
-            Uni<?> cancellable = call.cancellable(work.apply(task.records, producer.sendingTo(call)));
-            records.run(task.records.get(0), cancellable, failure -> returned(call, failure));
+            Call invocation = new Call(records, null, failure -> returned(call, failure));
+            call.started(invocation);
+            if (task.recovery != null) {
+                records.recover(invocation, task.records.get(0), task.recovery);
+            } else {
+                invocation.start(
+                        task.records.get(0),
+                        records.decode(task.records, task.failures),
+                        (input, same) -> same.subscribe(work.apply(input, producer.sendingTo(call))));
+            }
         } else {
             write(call);
         }
@@ -270,17 +294,9 @@ final class TransactedRun<L, W> {
                 failed(call, RecordWork.timedOut(timeout));
             }
         }
+        dropCancelled();
         RunTransaction open = openTransaction();
-        for (Backlog backlog : List.copyOf(backlogs.values())) {
-            needsTransaction |= backlog.ledger.isRevoked();
-            if (backlog.ledger.isLost() && (open != null || transaction == null)) {
-                if (open != null && backlog.hasWritten()) {
-                    open.abort();
-                }
-                drop(backlog);
-            }
-        }
-        if (open != null && open.isOpen()) {
+        if (open != null) {
             open.sealIfFull();
             // Do not abort if the running work chains its sends. An abort restarts such work, so a slow call would
             // never finish.
@@ -315,6 +331,12 @@ final class TransactedRun<L, W> {
     }
 
     private void returned(WorkCall call, @Nullable Throwable failure) {
+        if (call.equals(call.task.cancelledCall)) {
+            call.task.cancelledCall = null;
+            call.task.backlog.ledger.giveUp();
+            call.task.backlog.offerAgain(call.task);
+            wake(call.task.backlog);
+        }
         if (call.isCancelled()) {
             return;
         }
@@ -400,6 +422,11 @@ final class TransactedRun<L, W> {
         task.call = null;
         if (call != null) {
             call.cancel();
+            if (call.isRunning()) {
+                task.cancelledCall = call;
+                task.isSuspect = true;
+                task.backlog.ledger.retain();
+            }
             running.remove(call);
             if (transaction != null) {
                 transaction.started.remove(call);
@@ -418,7 +445,7 @@ final class TransactedRun<L, W> {
         if (task.failures == null) {
             task.failures = new OnFailure.History();
         }
-        Step step = task.failures.add(onFailure, failure);
+        Step step = task.failures.add(task.recovery == null ? onFailure : OnFailure.DEFAULT, failure);
         RawRecord first = task.records.get(0);
         if (step instanceof OnFailure.Stop) {
             end.tryFail(records.failures().stop(first, task.records.size(), failure));
@@ -433,6 +460,10 @@ final class TransactedRun<L, W> {
             });
         } else if (task.records.size() > 1) {
             task.backlog.split(task);
+            task.backlog.offerAgain(task);
+        } else if (step instanceof OnFailure.Recover recover) {
+            records.failures().report(step, first, failure);
+            task.recovery = new OnFailure.Recovery(recover, failure);
             task.backlog.offerAgain(task);
         } else {
             records.failures().report(step, first, failure);
@@ -504,7 +535,8 @@ final class TransactedRun<L, W> {
 
     private void resume() {
         isBusy = false;
-        arrived();
+        advance();
+        portions.read();
     }
 
     private void committed(RunTransaction ended) {
@@ -512,7 +544,6 @@ final class TransactedRun<L, W> {
         needsTransaction |= ended.admission.isSealed || ended.admission.isRecovery;
         for (Backlog backlog : List.copyOf(backlogs.values())) {
             backlog.committed();
-            holdIfFull(backlog);
             if (backlog.isEmpty()
                     || backlog.ledger.isRevoked()
                             && running.stream().noneMatch(call -> call.task.backlog.equals(backlog))) {

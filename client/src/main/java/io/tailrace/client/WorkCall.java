@@ -2,8 +2,6 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
-import io.smallrye.mutiny.subscription.Cancellable;
-import io.smallrye.mutiny.subscription.UniEmitter;
 import io.tailrace.client.internal.produce.Outgoing;
 import io.tailrace.client.internal.transaction.TransactedOffsets;
 import io.tailrace.client.internal.transaction.Transactor.Transaction;
@@ -84,7 +82,7 @@ final class WorkCall implements OpenTransaction.Target {
     private boolean isChained;
     private volatile boolean hasOffset;
     private volatile boolean isCancelled;
-    private volatile @Nullable UniEmitter<? super Void> result;
+    private @Nullable Call running;
 
     /** @param onOutput called after the work has added an output */
     WorkCall(Backlog.Task task, RecordWork<?, ?> records, Consumer<WorkCall> onOutput) {
@@ -93,26 +91,21 @@ final class WorkCall implements OpenTransaction.Target {
         this.onOutput = onOutput;
     }
 
-    /** Wraps the work so that {@link #cancel} stops it. */
-    Uni<?> cancellable(Uni<?> work) {
-        return Uni.createFrom().<Void>emitter(emitter -> {
-            result = emitter;
-            if (isCancelled) {
-                emitter.fail(new CancellationException("the work was cancelled"));
-            } else {
-                Cancellable running = work.subscribe().with(done -> emitter.complete(null), emitter::fail);
-                emitter.onTermination(running::cancel);
-            }
-        });
+    void started(Call call) {
+        running = call;
     }
 
     void cancel() {
         isCancelled = true;
-        UniEmitter<? super Void> running = result;
-        if (running != null && !hasReturned) {
-            running.fail(new CancellationException("the work was cancelled"));
+        if (running != null && running.isRunning()) {
+            running.cancel(new CancellationException("the work was cancelled"));
         }
         outputs.forEach(WorkCall::reject);
+    }
+
+    /** Returns true while the application's code runs, which it may still do after a cancellation. */
+    boolean isRunning() {
+        return running != null && running.isRunning();
     }
 
     boolean isCancelled() {
@@ -121,7 +114,7 @@ final class WorkCall implements OpenTransaction.Target {
 
     void returned() {
         hasReturned = true;
-        result = null;
+        running = null;
     }
 
     boolean hasReturned() {

@@ -3,10 +3,10 @@ package io.tailrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.client.Lanes.Job;
 import io.tailrace.client.internal.consume.AckLedger;
 import io.tailrace.client.internal.consume.FetchBuffer;
 import io.tailrace.client.internal.consume.FetchBuffer.Part;
+import io.tailrace.client.internal.consume.FinishedOffsets;
 import io.tailrace.client.internal.consume.PartitionCursor;
 import io.tailrace.client.internal.records.PackedRecords;
 import io.tailrace.client.internal.records.RawRecord;
@@ -55,15 +55,15 @@ class GroupScheduleTest {
         }
     }
 
-    private record Item(RawRecord record, AckLedger ledger) {}
-
     private static final class Member {
 
         private final FetchBuffer arrived = new FetchBuffer();
         private final Map<TopicPartition, PartitionCursor> cursors = new HashMap<>();
         private final Map<TopicPartition, AckLedger> ledgers = new HashMap<>();
-        private final Lanes<List<Integer>, Item> lanes = new Lanes<>(5);
-        private final List<Job<List<Integer>, Item>> inWork = new ArrayList<>();
+        private final Schedule schedule = new Schedule(
+                record -> List.of(record.partition(), (int) record.offset() % KEYS), FinishedOffsets.MAX_BITS);
+        private final Map<TopicPartition, Schedule.Partition> scheduled = new HashMap<>();
+        private final List<Schedule.Batch> inWork = new ArrayList<>();
     }
 
     private static final class Group {
@@ -102,6 +102,11 @@ class GroupScheduleTest {
             member.cursors.put(
                     key(partition), new PartitionCursor(key(partition), committed[partition], Long.MAX_VALUE));
             member.ledgers.put(key(partition), new AckLedger(committed[partition]));
+            var earlier =
+                    member.scheduled.put(key(partition), new Schedule.Partition(member.ledgers.get(key(partition))));
+            if (earlier != null) {
+                member.schedule.drop(earlier);
+            }
         }
 
         void step() {
@@ -159,22 +164,22 @@ class GroupScheduleTest {
                 assertThat(ledger).as("owner of %s", some).isNotNull();
                 ledger.delivered(some.all());
                 for (Record record : some.all()) {
-                    member.lanes.add(
-                            List.of(partition, (int) record.offset() % KEYS),
-                            new Item(RawRecord.of(some.origin(), record), ledger));
+                    member.schedule.add(member.scheduled.get(key(partition)), RawRecord.of(some.origin(), record));
                 }
             }
             begin(member);
         }
 
         private void begin(Member member) {
-            for (var job = member.lanes.next(); job != null; job = member.lanes.next()) {
-                if (!job.item().ledger().begin()) {
-                    member.lanes.done(job.lane());
+            while (member.inWork.size() < 5 && member.schedule.available() > 0) {
+                var job = member.schedule.take(1);
+                if (!job.items().get(0).ledger().begin()) {
+                    member.schedule.remove(job.items().get(0));
+                    member.schedule.release(job.lanes());
                     continue;
                 }
-                int partition = job.item().record().partition();
-                int offset = (int) job.item().record().offset();
+                int partition = job.items().get(0).record.partition();
+                int offset = (int) job.items().get(0).record.offset();
                 assertThat(owner[partition])
                         .as("who has partition %d", partition)
                         .isSameAs(member);
@@ -188,15 +193,16 @@ class GroupScheduleTest {
         private void finish(Member member) {
             if (!member.inWork.isEmpty()) {
                 var job = member.inWork.remove(random.nextInt(member.inWork.size()));
-                RawRecord record = job.item().record();
-                AckLedger ledger = job.item().ledger();
+                RawRecord record = job.items().get(0).record;
+                AckLedger ledger = job.items().get(0).ledger();
                 boolean isInTime = member.ledgers.get(key(record.partition())) == ledger;
                 isDone[record.partition()][(int) record.offset()] = true;
                 if (isInTime) {
                     isAcknowledged[record.partition()][(int) record.offset()] = true;
                 }
                 assertThat(ledger.acknowledged(record.offset())).as("in time").isEqualTo(isInTime);
-                member.lanes.done(job.lane());
+                member.schedule.remove(job.items().get(0));
+                member.schedule.release(job.lanes());
                 begin(member);
             }
         }
@@ -261,7 +267,12 @@ class GroupScheduleTest {
         private void fail(int index) {
             Member member = members[index];
             if (!member.inWork.isEmpty()) {
-                member.inWork.remove(member.inWork.size() - 1).item().ledger().giveUp();
+                member.inWork
+                        .remove(member.inWork.size() - 1)
+                        .items()
+                        .get(0)
+                        .ledger()
+                        .giveUp();
                 close(index, true);
             }
         }

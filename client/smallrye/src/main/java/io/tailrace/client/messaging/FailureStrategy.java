@@ -87,7 +87,8 @@ final class FailureStrategy {
         }
         String topic = channel.text("dead-letter-queue.topic", "dead-letter-topic-" + channel.plainName());
         return DeadLetters.sendFirstThatFits(
-                        DeadLetters.headers(record.headers(), partition(record), record.offset(), cause),
+                        DeadLetters.headers(
+                                record.headers(), partition(record), record.offset(), record.timestamp(), cause),
                         headers -> deadLetters.send(
                                 new ProducerRecord<>(topic, null, record.key(), record.value(), headers)))
                 .onFailure(DeadLetters::isRetriable)

@@ -64,9 +64,11 @@ public final class HealthCheck {
                 .forEach(group -> checks.add(checkCoordinator(group)));
         brokers.overdueNodes().forEach(node -> checks.add(checkOverdue(node)));
         Future<Void> reached = Retries.within(vertx, TIMEOUT, brokers.reach());
-        return Future.join(Future.join(checks), reached)
+        Future<List<String>> stalls = lifecycle.stalls(TIMEOUT);
+        return Future.join(Future.join(checks), reached, stalls)
                 .transform(done -> Future.succeededFuture(health(
                         checks.stream().anyMatch(Future::succeeded) ? null : reached.cause(),
+                        stalls.result(),
                         reading.stream()
                                 .map(one -> withLag(one, ends.getOrDefault(one.partition(), UNKNOWN)))
                                 .toList())));
@@ -123,7 +125,7 @@ public final class HealthCheck {
         return problems.computeIfAbsent(problem, first -> new TreeSet<>());
     }
 
-    private ClientHealth health(@Nullable Throwable unreachable, List<Reading> reading) {
+    private ClientHealth health(@Nullable Throwable unreachable, List<String> stalls, List<Reading> reading) {
         List<String> troubles = new ArrayList<>();
         if (unreachable == null) {
             problems.forEach((problem, affected) -> troubles.add(problem + names(affected)));
@@ -131,6 +133,10 @@ public final class HealthCheck {
             troubles.add("no broker responds within " + TIMEOUT.toMillis() + " ms: " + brokers.addresses());
         } else {
             troubles.add(explain(unreachable));
+        }
+        stalls.stream().limit(MAX_NAMES).forEach(troubles::add);
+        if (stalls.size() > MAX_NAMES) {
+            troubles.add((stalls.size() - MAX_NAMES) + " more partitions make no progress");
         }
         List<Lifecycle.Failure> failures = lifecycle.failures();
         failures.forEach(failure -> troubles.add("group " + failure.group() + " has stopped: " + failure.reason()));

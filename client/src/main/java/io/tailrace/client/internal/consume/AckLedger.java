@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.consume;
 
+import io.tailrace.client.internal.records.RawRecords;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the unacknowledged records of one partition, the offset that may be committed, and whether this member still owns the
@@ -13,11 +19,14 @@ import org.apache.kafka.common.record.internal.Record;
  */
 public final class AckLedger {
 
+    /** @param acknowledgements the number of acknowledgements that the commit includes */
+    record Commit(long offset, String metadata, long acknowledgements) {}
+
     private static final int INITIAL_CAPACITY = 64;
 
     /**
      * A ring of the delivered offsets in order, starting at the first unacknowledged one. An acknowledged offset is
-     * stored as its bitwise complement.
+     * stored as its bitwise complement, until its slot is needed.
      */
     private long[] offsets = new long[INITIAL_CAPACITY];
 
@@ -30,8 +39,22 @@ public final class AckLedger {
     /** The number of records that the application has received and not acknowledged. */
     private int inProgress;
 
-    /** The number of acknowledged records after the first unacknowledged one. */
+    /** The number of records that wait for a retry. They do not delay a revocation. */
+    private int suspended;
+
+    /** The number of acknowledged offsets in the ring. */
     private int ahead;
+
+    /** The offset after the highest acknowledged one. */
+    private long acknowledgedEnd;
+
+    /** What earlier owners have finished. It is null if commits store only the position. */
+    private @Nullable FinishedOffsets inherited;
+
+    private int maxEpoch = -1;
+    private long maxTimestamp = -1;
+    private long acknowledgements;
+    private long committedAcknowledgements;
 
     private boolean isDelivering = true;
     private boolean isLost;
@@ -39,11 +62,13 @@ public final class AckLedger {
     private boolean isInTransaction;
     private boolean isLateLogged;
     private final Promise<Void> idle = Promise.promise();
+    private final Promise<Void> cancelled = Promise.promise();
 
     /** The first unacknowledged offset at the last call of {@link #isStuck}. */
     private long oldest = -1;
 
     private long oldestSinceMs;
+    private long stalledSinceMs;
     private boolean isStuckLogged;
 
     /** @param offset the offset of the first record to deliver */
@@ -57,6 +82,40 @@ public final class AckLedger {
         committed = isCommitted ? offset : -1;
     }
 
+    /** Makes commits store the finished offsets beyond the position, and deliveries leave out these ones. */
+    synchronized void inherit(FinishedOffsets finished) {
+        inherited = finished;
+        maxEpoch = finished.maxEpoch;
+        maxTimestamp = finished.maxTimestamp;
+    }
+
+    /** Registers fetched records, and returns those that no earlier owner has finished. */
+    synchronized RawRecords deliver(RawRecords fetched) {
+        if (inherited == null) {
+            delivered(fetched.all());
+            return fetched;
+        }
+        int epoch = fetched.origin().leaderEpoch().orElse(-1);
+        maxEpoch = Math.max(maxEpoch, epoch);
+        List<Record> unfinished = new ArrayList<>(fetched.all().size());
+        for (Record record : fetched.all()) {
+            maxTimestamp = Math.max(maxTimestamp, record.timestamp());
+            if (record.offset() < next) {
+                inherited = null; // the log was truncated, so an offset no longer names one record
+            } else if (inherited != null
+                    && (epoch > inherited.maxEpoch || record.timestamp() > inherited.maxTimestamp)) {
+                inherited = FinishedOffsets.NONE;
+            }
+            if (inherited != null && inherited.contains(record.offset())) {
+                next = record.offset() + 1;
+            } else {
+                delivered(record.offset());
+                unfinished.add(record);
+            }
+        }
+        return new RawRecords(fetched.origin(), unfinished);
+    }
+
     /** Registers fetched records before the application receives them. */
     public synchronized void delivered(List<Record> records) {
         records.forEach(record -> delivered(record.offset()));
@@ -64,15 +123,20 @@ public final class AckLedger {
 
     public synchronized void delivered(long offset) {
         if (count == offsets.length) {
-            long[] larger = new long[2 * count];
-            for (int i = 0; i < count; i++) {
-                larger[i] = offsets[slot(i)];
-            }
-            offsets = larger;
+            // Acknowledged offsets are left out, so that one stuck record does not let the ring grow for ever.
+            offsets = Arrays.copyOf(unacknowledged().toArray(), ahead > count / 2 ? count : 2 * count);
+            count -= ahead;
+            ahead = 0;
             first = 0;
         }
         offsets[slot(count++)] = offset;
         next = offset + 1;
+    }
+
+    private LongStream unacknowledged() {
+        return IntStream.range(0, count)
+                .mapToLong(index -> offsets[slot(index)])
+                .filter(offset -> offset >= 0);
     }
 
     /** Notes that the partition has no further records to deliver before this offset. */
@@ -115,6 +179,8 @@ public final class AckLedger {
             }
             offsets[slot(index)] = ~offset;
             ahead++;
+            acknowledgements++;
+            acknowledgedEnd = Math.max(acknowledgedEnd, offset + 1);
             while (count > 0 && offsets[first] < 0) {
                 first = slot(1);
                 count--;
@@ -165,6 +231,25 @@ public final class AckLedger {
         }
     }
 
+    /** Notes that a record waits for a retry. */
+    public void suspend() {
+        synchronized (this) {
+            suspended++;
+        }
+        giveUp();
+    }
+
+    /** Like {@link #begin()}, for a suspended record. */
+    public synchronized boolean resume() {
+        suspended--;
+        return begin();
+    }
+
+    /** Delays a revocation until a matching {@link #giveUp}, for a cancelled call that is still running. */
+    public synchronized void retain() {
+        inProgress++;
+    }
+
     /** Returns the index of an unacknowledged offset in the ring, or -1. */
     private int find(long offset) {
         long guess = count == 0 ? -1 : offset - offsets[first];
@@ -209,12 +294,23 @@ public final class AckLedger {
         return idle.future();
     }
 
+    /** Tells a processing to cancel its calls, after {@link #close}. */
+    void cancel() {
+        cancelled.tryComplete();
+    }
+
+    /** Completes when the partition is lost, or its revocation has timed out. */
+    public Future<Void> cancelled() {
+        return cancelled.future();
+    }
+
     /** Marks the partition as lost. Later acknowledgements fail, but a final commit may still include earlier ones. */
     public void lose() {
         synchronized (this) {
             isDelivering = false;
             isLost = true;
         }
+        cancel();
         idle.tryComplete();
     }
 
@@ -239,7 +335,22 @@ public final class AckLedger {
     }
 
     public synchronized boolean isDirty() {
-        return !isInTransaction && !isDiscarded && position() > committed;
+        return !isInTransaction
+                && !isDiscarded
+                && (position() > committed || inherited != null && acknowledgements > committedAcknowledgements);
+    }
+
+    /** Returns what to commit now, with metadata of at most this length. */
+    synchronized Commit toCommit(int maxChars) {
+        long end = inherited == null ? 0 : Math.max(acknowledgedEnd, inherited.end());
+        if (inherited == null || end <= position()) {
+            return new Commit(position(), "", acknowledgements);
+        }
+        LongStream gaps = LongStream.concat(unacknowledged(), inherited.unfinishedFrom(next))
+                .filter(offset -> offset < end);
+        FinishedOffsets finished =
+                new FinishedOffsets(LongStream.concat(gaps, LongStream.of(end)).toArray(), maxEpoch, maxTimestamp);
+        return new Commit(position(), finished.encode(position(), maxChars), acknowledgements);
     }
 
     public synchronized boolean isLost() {
@@ -270,23 +381,36 @@ public final class AckLedger {
         return committed >= offset;
     }
 
+    synchronized void committed(Commit commit) {
+        committed(commit.offset());
+        committedAcknowledgements = Math.max(committedAcknowledgements, commit.acknowledgements());
+    }
+
     public synchronized void committed(long offset) {
         committed = Math.max(committed, offset);
     }
 
     /**
-     * Returns true if an unacknowledged record has kept later, acknowledged ones from being committed for
-     * {@code thresholdMs}. It returns true only once for each record. Call it about once a second.
+     * Returns true if the first unacknowledged record has held back the position for {@code thresholdMs}.
+     * It returns true only once for each record. Call it about once a second.
      */
     synchronized boolean isStuck(long nowMs, long thresholdMs) {
         if (count == 0 || offsets[first] != oldest) {
             oldest = count == 0 ? -1 : offsets[first];
             oldestSinceMs = nowMs;
+            stalledSinceMs = nowMs;
             isStuckLogged = false;
+        } else if (inProgress <= 0 && suspended == 0 && acknowledgedEnd <= oldest) {
+            stalledSinceMs = nowMs; // the record only waits for its turn
         }
-        boolean isStuck = !isStuckLogged && ahead > 0 && nowMs - oldestSinceMs >= thresholdMs;
+        boolean isStuck = !isStuckLogged && stalledMs(nowMs) >= thresholdMs;
         isStuckLogged |= isStuck;
         return isStuck;
+    }
+
+    /** Returns how long the application has had the first unacknowledged record, as far as {@link #isStuck} has seen. */
+    synchronized long stalledMs(long nowMs) {
+        return Math.min(oldestOpenMs(nowMs), nowMs - stalledSinceMs);
     }
 
     /** Returns the age of the first unacknowledged record, or 0 if there is none. */

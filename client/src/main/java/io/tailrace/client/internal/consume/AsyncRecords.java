@@ -7,6 +7,7 @@ import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.runtime.Bridge;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -94,6 +95,9 @@ public record AsyncRecords<A, B, K, V>(
 
     @Override
     public Uni<List<ConsumerRecord<K, V>>> decodeAll(List<RawRecord> records) {
+        if (records.size() == 1) {
+            return decode(records.get(0)).map(record -> record == null ? List.of() : new ArrayList<>(List.of(record)));
+        }
         return Multi.createFrom()
                 .iterable(records)
                 .onItem()

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CorruptRecordException;
@@ -42,6 +43,13 @@ public final class FetchBuffer {
 
     private final Set<Integer> nodes = new HashSet<>();
 
+    private long maxParkedBytes = Long.MAX_VALUE;
+
+    /** Limits the records of paused partitions. Those beyond the limit are dropped, and fetched again later. */
+    void limitParked(long bytes) {
+        maxParkedBytes = bytes;
+    }
+
     /** @param parts must not be empty */
     public void add(int node, Deque<Part> parts) {
         responses.add(new Response(node, parts));
@@ -71,7 +79,7 @@ public final class FetchBuffer {
             PartitionCursor cursor = part.cursor();
             boolean hasMore = !cursor.isOver;
             if (cursor.isPaused && hasMore) {
-                parked.put(cursor.partition, part);
+                park(part);
             } else {
                 if (hasMore) {
                     try {
@@ -88,6 +96,7 @@ public final class FetchBuffer {
                 if (hasMore) {
                     response.parts().add(part);
                 } else {
+                    cursor.fetchMore();
                     part.close();
                 }
             }
@@ -96,6 +105,21 @@ public final class FetchBuffer {
             } else {
                 responses.add(response);
             }
+        }
+    }
+
+    private void park(Part part) {
+        Stream<Part> resumed = responses.stream()
+                .filter(response -> response.node() == NONE)
+                .flatMap(response -> response.parts().stream());
+        long bytes = Stream.concat(parked.values().stream(), resumed)
+                .mapToLong(kept -> kept.records().sizeBytes())
+                .sum();
+        if (bytes < maxParkedBytes) {
+            parked.put(part.cursor().partition, part);
+        } else {
+            part.cursor().fetchLess();
+            part.close();
         }
     }
 

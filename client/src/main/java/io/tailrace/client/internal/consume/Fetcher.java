@@ -12,6 +12,7 @@ import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,7 +60,11 @@ public final class Fetcher {
     private static final int FETCH_BY_NAME_VERSION = 12;
     private static final int FETCH_BY_ID_VERSION = 13;
     private static final int WAIT_MS = 500;
-    private static final int PARTITION_BYTES = 1 << 20;
+
+    /** The wait while partitions are often paused and resumed. A resumed one cannot join the fetch in flight. */
+    private static final int SHORT_WAIT_MS = 50;
+
+    private static final long SHORT_WAIT_PERIOD_MS = 1_000;
     private static final long PAUSE_MS = 50;
     private static final long LONG_PAUSE_MS = 500;
     private static final long MISSING_PARTITION_TIMEOUT_MS =
@@ -87,6 +93,8 @@ public final class Fetcher {
 
     private @Nullable String followedTopic;
     private int partitionsSeen;
+    private long shortWaitsUntilMs;
+    private boolean isLimited;
     private boolean scheduled;
     private boolean ended;
 
@@ -142,6 +150,17 @@ public final class Fetcher {
     void follow(String topic, int partitions) {
         followedTopic = topic;
         partitionsSeen = partitions;
+    }
+
+    /** Bounds the memory of a stream that pauses its partitions one by one. */
+    void limitMemory() {
+        isLimited = true;
+        arrived.limitParked(options.maxFetchBytes());
+    }
+
+    void resumed() {
+        shortWaitsUntilMs = SteadyClock.nowMs() + SHORT_WAIT_PERIOD_MS;
+        fetch();
     }
 
     void end() {
@@ -294,13 +313,13 @@ public final class Fetcher {
                 .add(new FetchPartition()
                         .setPartition(cursor.partition.partition())
                         .setFetchOffset(cursor.offset)
-                        .setPartitionMaxBytes(PARTITION_BYTES)));
+                        .setPartitionMaxBytes(cursor.fetchBytes)));
         long nowMs = SteadyClock.nowMs();
         // Without a rack, a leader serves the records itself.
         boolean namesRack = fetched.stream().allMatch(cursor -> cursor.replica.acceptsRedirect(nowMs));
         return new FetchRequestData()
                 .setRackId(namesRack ? options.rack() : "")
-                .setMaxWaitMs(WAIT_MS)
+                .setMaxWaitMs(nowMs < shortWaitsUntilMs ? SHORT_WAIT_MS : WAIT_MS)
                 .setMinBytes(1)
                 .setMaxBytes(options.maxFetchBytes())
                 .setIsolationLevel(OffsetLookup.READ_COMMITTED)
@@ -350,14 +369,19 @@ public final class Fetcher {
             cursor.isBusy = true;
             cursors.remove(cursor.partition);
             cursors.put(cursor.partition, cursor);
-            parts.add(new Part(
-                    cursor,
-                    new PackedRecords(
-                            cursor.partition,
-                            cursor.offset,
-                            cursor.endOffset,
-                            bytes,
-                            data.abortedTransactions() == null ? List.of() : data.abortedTransactions())));
+            // Without a copy, each paused partition could retain a whole response.
+            MemoryRecords kept =
+                    isLimited ? MemoryRecords.readableRecords(ByteBuffer.wrap(Utils.toArray(bytes.buffer()))) : bytes;
+            PackedRecords records = new PackedRecords(
+                    cursor.partition,
+                    cursor.offset,
+                    cursor.endOffset,
+                    kept,
+                    data.abortedTransactions() == null ? List.of() : data.abortedTransactions());
+            if (isLimited) {
+                records.countCopies();
+            }
+            parts.add(new Part(cursor, records));
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -46,10 +47,13 @@ import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommi
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Fetches and commits the offsets of a group. It runs only on the client's context. */
 public final class GroupCommits {
 
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.GroupMember");
     private static final int OFFSET_COMMIT_VERSION = 9;
     private static final int OFFSET_COMMIT_BY_ID_VERSION = 10;
     private static final int OFFSET_FETCH_VERSION = 9;
@@ -71,8 +75,11 @@ public final class GroupCommits {
     private final Start start;
     private final Predicate<TopicPartition> isAdded;
 
+    /** Lowered when the coordinator rejects the size of a commit. */
+    private int maxMetadataChars = FinishedOffsets.MAX_CHARS;
+
     /** The offset at which a member starts a partition. */
-    record Position(long offset, boolean isCommitted) {}
+    record Position(long offset, boolean isCommitted, @Nullable String metadata) {}
 
     /**
      * The topics to which a member's offsets refer.
@@ -110,8 +117,7 @@ public final class GroupCommits {
     Future<StartOffsets> startOffsets(Collection<TopicPartition> partitions, MemberHandle handle) {
         Map<TopicPartition, Throwable> late = new HashMap<>();
         return committed(partitions, handle, late::put).compose(committed -> {
-            Map<TopicPartition, Position> positions = new HashMap<>();
-            committed.forEach((partition, offset) -> positions.put(partition, new Position(offset, true)));
+            Map<TopicPartition, Position> positions = new HashMap<>(committed);
             List<TopicPartition> others = partitions.stream()
                     .filter(partition -> !committed.containsKey(partition) && !late.containsKey(partition))
                     .toList();
@@ -119,7 +125,7 @@ public final class GroupCommits {
                     .compose(settled -> Future.all(others.stream()
                             .map(partition -> offsets.findNow(
                                             partition, isAdded.test(partition) ? Start.earliest() : settled)
-                                    .onSuccess(offset -> positions.put(partition, new Position(offset, false)))
+                                    .onSuccess(offset -> positions.put(partition, new Position(offset, false, null)))
                                     .<Void>mapEmpty()
                                     .recover(failure -> {
                                         late.put(partition, failure);
@@ -134,7 +140,11 @@ public final class GroupCommits {
 
     /** Fetches the committed offsets of these partitions, or of all partitions if the collection is empty. */
     public Future<Map<TopicPartition, Long>> committed(Collection<TopicPartition> partitions) {
-        return committed(partitions, null, (partition, failure) -> {});
+        return committed(partitions, null, (partition, failure) -> {}).map(positions -> {
+            Map<TopicPartition, Long> committed = new HashMap<>(positions.size());
+            positions.forEach((partition, position) -> committed.put(partition, position.offset()));
+            return committed;
+        });
     }
 
     /**
@@ -142,7 +152,7 @@ public final class GroupCommits {
      *     null, the last committed offsets are returned regardless
      * @param held receives the partitions that are left out because an open transaction has offsets for them
      */
-    private Future<Map<TopicPartition, Long>> committed(
+    private Future<Map<TopicPartition, Position>> committed(
             Collection<TopicPartition> partitions,
             @Nullable MemberHandle handle,
             BiConsumer<TopicPartition, Throwable> held) {
@@ -172,16 +182,16 @@ public final class GroupCommits {
                         : Future.failedFuture(failure)));
     }
 
-    private Map<TopicPartition, Long> committed(
+    private Map<TopicPartition, Position> committed(
             OffsetFetchResponseGroup found, int memberEpoch, BiConsumer<TopicPartition, Throwable> held) {
         check(GroupProtocol.memberError(Errors.forCode(found.errorCode()), memberEpoch)
                 .code());
-        Map<TopicPartition, Long> committed = new HashMap<>();
+        Map<TopicPartition, Position> committed = new HashMap<>();
         for (OffsetFetchResponseTopics topic : found.topics()) {
             for (OffsetFetchResponsePartitions partition : topic.partitions()) {
                 note(
                         new TopicPartition(topic.name(), partition.partitionIndex()),
-                        partition.committedOffset(),
+                        new Position(partition.committedOffset(), true, partition.metadata()),
                         partition.errorCode(),
                         committed,
                         held);
@@ -191,7 +201,7 @@ public final class GroupCommits {
     }
 
     /** Uses the old version of OffsetFetch, with a single group, for brokers such as Kafka before 3.0. */
-    private Future<Map<TopicPartition, Long>> committedOfOne(
+    private Future<Map<TopicPartition, Position>> committedOfOne(
             Connection connection,
             Map<String, List<Integer>> partitions,
             boolean isMember,
@@ -211,11 +221,11 @@ public final class GroupCommits {
                 .<OffsetFetchResponseData>ask(request, OFFSET_FETCH_OF_ONE_VERSION)
                 .map(response -> {
                     check(response.errorCode());
-                    Map<TopicPartition, Long> committed = new HashMap<>();
+                    Map<TopicPartition, Position> committed = new HashMap<>();
                     response.topics().forEach(topic -> topic.partitions()
                             .forEach(partition -> note(
                                     new TopicPartition(topic.name(), partition.partitionIndex()),
-                                    partition.committedOffset(),
+                                    new Position(partition.committedOffset(), true, partition.metadata()),
                                     partition.errorCode(),
                                     committed,
                                     held)));
@@ -225,17 +235,17 @@ public final class GroupCommits {
 
     private void note(
             TopicPartition partition,
-            long offset,
+            Position position,
             short error,
-            Map<TopicPartition, Long> committed,
+            Map<TopicPartition, Position> committed,
             BiConsumer<TopicPartition, Throwable> held) {
         if (error == Errors.UNSTABLE_OFFSET_COMMIT.code()) {
             held.accept(partition, new UnstableOffsetCommitException("an open transaction holds its offset"));
             return;
         }
         check(error);
-        if (offset >= 0) {
-            committed.put(partition, offset);
+        if (position.offset() >= 0) {
+            committed.put(partition, position);
         }
     }
 
@@ -248,38 +258,32 @@ public final class GroupCommits {
      */
     Future<Void> commit(
             Map<TopicPartition, AckLedger> ledgers, MemberHandle handle, KnownTopics known, boolean isUrgent) {
-        Map<TopicPartition, Long> positions = new HashMap<>();
-        ledgers.forEach((partition, ledger) -> {
-            if (ledger.isDirty()) {
-                positions.put(partition, ledger.position());
-            }
-        });
-        if (positions.isEmpty()) {
+        Map<TopicPartition, AckLedger> dirty = new HashMap<>(ledgers);
+        dirty.values().removeIf(ledger -> !ledger.isDirty());
+        if (dirty.isEmpty()) {
             return Future.succeededFuture();
         }
-        Map<TopicPartition, AckLedger> mine = Map.copyOf(ledgers);
-        Map<String, Uuid> ids = known.idsOf(positions.keySet());
+        Map<String, Uuid> ids = known.idsOf(dirty.keySet());
         return brokers.coordinator(group).compose(connection -> {
             boolean hasIds = !ids.containsValue(Uuid.ZERO_UUID);
             if (!hasIds || isUrgent || connection.supports(Api.OFFSET_COMMIT, OFFSET_COMMIT_BY_ID_VERSION)) {
-                return send(connection, positions, ids, mine, handle)
+                return send(connection, ids, dirty, handle)
                         .recover(failure -> failure instanceof UnknownTopicIdException
                                 ? deleted(connection, ids, known).transform(any -> Future.failedFuture(failure))
                                 : Future.failedFuture(failure));
             }
             return deleted(connection, ids, known).compose(deleted -> {
-                positions.keySet().removeIf(partition -> deleted.contains(partition.topic()));
-                return send(connection, positions, ids, mine, handle).compose(sent -> failIfAny(deleted));
+                dirty.keySet().removeIf(partition -> deleted.contains(partition.topic()));
+                return send(connection, ids, dirty, handle).compose(sent -> failIfAny(deleted));
             });
         });
     }
 
+    /** Reads the ledgers only now, so that a later request on the connection never carries an older state. */
     private Future<Void> send(
-            Connection connection,
-            Map<TopicPartition, Long> positions,
-            Map<String, Uuid> ids,
-            Map<TopicPartition, AckLedger> ledgers,
-            MemberHandle handle) {
+            Connection connection, Map<String, Uuid> ids, Map<TopicPartition, AckLedger> ledgers, MemberHandle handle) {
+        Map<TopicPartition, AckLedger.Commit> positions = new HashMap<>();
+        ledgers.forEach((partition, ledger) -> positions.put(partition, ledger.toCommit(maxMetadataChars)));
         if (positions.isEmpty()) {
             return Future.succeededFuture();
         }
@@ -295,7 +299,7 @@ public final class GroupCommits {
             names.put(topic.topicId(), topic.name());
         }
         int version = names.containsKey(Uuid.ZERO_UUID) ? OFFSET_COMMIT_VERSION : OFFSET_COMMIT_BY_ID_VERSION;
-        return connection.<OffsetCommitResponseData>ask(request, version).map(response -> {
+        return connection.<OffsetCommitResponseData>ask(request, version).compose(response -> {
             short refusal = Errors.NONE.code();
             for (var topic : response.topics()) {
                 String name = topic.name().isEmpty() ? names.getOrDefault(topic.topicId(), "") : topic.name();
@@ -305,13 +309,34 @@ public final class GroupCommits {
                     if (partition.errorCode() != Errors.NONE.code()) {
                         refusal = partition.errorCode();
                     } else if (ledger != null) {
-                        ledger.committed(positions.getOrDefault(key, 0L));
+                        ledger.committed(Objects.requireNonNull(positions.get(key)));
                     }
                 }
             }
+            if (shortensMetadata(Errors.forCode(refusal), positions.values())) {
+                return send(connection, ids, ledgers, handle);
+            }
             check(refusal, handle);
-            return null;
+            return Future.succeededFuture();
         });
+    }
+
+    /** Lowers the limit of the metadata and returns true, if that may cure the error. */
+    private boolean shortensMetadata(Errors error, Collection<AckLedger.Commit> sent) {
+        int longest = sent.stream()
+                .mapToInt(commit -> commit.metadata().length())
+                .max()
+                .orElse(0);
+        if (longest == 0 || error != Errors.OFFSET_METADATA_TOO_LARGE && error != Errors.INVALID_COMMIT_OFFSET_SIZE) {
+            return false;
+        }
+        maxMetadataChars = longest / 2;
+        log.warn(
+                "group {} rejects commits with {} bytes of metadata ({}); finished records may be repeated after a rebalance. Check offset.metadata.max.bytes",
+                group,
+                longest,
+                error);
+        return true;
     }
 
     /** Returns the topics that no longer exist with these ids, and reports those that were recreated. */
@@ -337,20 +362,22 @@ public final class GroupCommits {
                 : Future.failedFuture(new UnknownTopicIdException("the topics " + deleted + " were deleted"));
     }
 
-    private static List<OffsetCommitRequestTopic> topics(Map<TopicPartition, Long> positions) {
+    private static List<OffsetCommitRequestTopic> topics(Map<TopicPartition, AckLedger.Commit> positions) {
         Map<String, OffsetCommitRequestTopic> byTopic = new HashMap<>();
         positions.forEach((partition, position) -> byTopic.computeIfAbsent(
                         partition.topic(), name -> new OffsetCommitRequestTopic().setName(name))
                 .partitions()
                 .add(new OffsetCommitRequestPartition()
                         .setPartitionIndex(partition.partition())
-                        .setCommittedOffset(position)
-                        .setCommittedMetadata("")));
+                        .setCommittedOffset(position.offset())
+                        .setCommittedMetadata(position.metadata())));
         return List.copyOf(byTopic.values());
     }
 
     /** Sets the offsets of a group that has no members. */
-    public Future<Void> reset(Map<TopicPartition, Long> positions) {
+    public Future<Void> reset(Map<TopicPartition, Long> targets) {
+        Map<TopicPartition, AckLedger.Commit> positions = new HashMap<>();
+        targets.forEach((partition, offset) -> positions.put(partition, new AckLedger.Commit(offset, "", 0)));
         return brokers.coordinator(group)
                 .compose(connection -> connection.<OffsetCommitResponseData>ask(
                         new OffsetCommitRequestData().setGroupId(group).setTopics(topics(positions)),

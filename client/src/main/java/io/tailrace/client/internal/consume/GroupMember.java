@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -52,8 +53,19 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     /** The increment of the pause between attempts to start assigned partitions that cannot be read yet. */
     private static final long PAUSE_MS = 100;
 
-    /** How long a revoked partition waits for the records that the application is processing. */
-    private static final Duration REVOKE_TIMEOUT = Duration.ofSeconds(10);
+    /** How long a revoked partition waits for cancelled calls to return. */
+    private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(20);
+
+    /** The timeout of the commit before a partition moves. It outlasts a change of the coordinator. */
+    private static final Duration HANDOVER_COMMIT_TIMEOUT = Duration.ofSeconds(15);
+
+    /** The time beyond the revoke timeout for the two steps above, and for the heartbeats around them. */
+    private static final Duration REBALANCE_MARGIN = Duration.ofSeconds(50);
+
+    /** How long after a heartbeat a processing starts calls. They have 15 s more until the default session ends. */
+    private static final long CONFIRMATION_MS = 30_000;
+
+    private static final Duration TRANSACTION_COMMIT_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int MAX_BACKOFF_STEPS = 10;
     private static final Duration FINAL_COMMIT_TIMEOUT = Duration.ofSeconds(3);
@@ -66,6 +78,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     private final ClientOptions options;
     private final Reader reader;
     private final MemberSettings settings;
+    private final WorkTerms terms;
     private final TopicWatch topics;
     private final GroupCommits commits;
     private final GroupCommits.KnownTopics knownTopics;
@@ -86,6 +99,8 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     private int attempts;
     private boolean isEnding;
     private @Nullable Future<Void> left;
+    private volatile long confirmedUntilMs = Long.MAX_VALUE;
+    private volatile int partitionCount;
 
     /** @param user the context on which the application's listener runs */
     public GroupMember(
@@ -95,7 +110,8 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
             Brokers brokers,
             ClientOptions options,
             Reader reader,
-            MemberSettings settings) {
+            MemberSettings settings,
+            WorkTerms terms) {
         this.vertx = vertx;
         this.user = user;
         this.bridge = bridge;
@@ -103,6 +119,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         this.options = options;
         this.reader = reader;
         this.settings = settings;
+        this.terms = terms;
         this.topics = new TopicWatch(vertx, brokers, settings);
         this.commits = new GroupCommits(brokers, settings.group(), settings.start(), topics::isAdded);
         this.knownTopics = new GroupCommits.KnownTopics(reader::topicId, this::identify);
@@ -110,6 +127,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         this.periodicCommits = new PeriodicCommits(
                 vertx,
                 settings.group(),
+                terms.stallTimeout(),
                 this::advancedLedgers,
                 ledgers -> commits.commit(ledgers, protocol.handle(), knownTopics, false));
     }
@@ -138,14 +156,19 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         });
     }
 
+    /** Like {@link #next()}, for a caller that keeps copies of the records. The copies take about this much heap. */
+    public Future<List<Delivered>> next(long maxBytes) {
+        reader.limitCopies(maxBytes);
+        return next();
+    }
+
     public Future<List<Delivered>> next() {
         return reader.next().compose(portion -> {
             List<Delivered> deliveries = new ArrayList<>(portion.size());
             for (RawRecords records : portion) {
                 Owned owner = owned.get(records.origin().partition());
                 if (owner != null) {
-                    owner.ledger().delivered(records.all());
-                    deliveries.add(new Delivered(records, owner.ledger()));
+                    deliveries.add(new Delivered(owner.ledger().deliver(records), owner.ledger()));
                 }
             }
             // If all records belonged to revoked partitions, read on, because an empty result would end the stream.
@@ -163,9 +186,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     /** Like {@link #finish}, but waits at most as long as for a revoked partition. */
     public Future<Void> end() {
-        return left != null
-                ? left
-                : Retries.within(vertx, REVOKE_TIMEOUT, finish()).transform(late -> leave());
+        return left != null ? left : awaitWork(Map.copyOf(owned), finish()).transform(late -> leave());
     }
 
     @Override
@@ -224,6 +245,50 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
                         -1,
                         Duration.ofMillis(mine.getValue().ledger().oldestOpenMs(nowMs))))
                 .toList();
+    }
+
+    @Override
+    public Future<List<String>> stalls(Duration timeout) {
+        if (!terms.isProcessing()) {
+            return Future.succeededFuture(List.of());
+        }
+        List<String> stalls = new ArrayList<>();
+        owned.forEach((partition, mine) -> {
+            long stalledMs = mine.ledger().stalledMs(SteadyClock.nowMs());
+            if (stalledMs >= terms.stallTimeout().toMillis()) {
+                stalls.add("group %s makes no progress in %s: offset %d has been unfinished for %d s"
+                        .formatted(settings.group(), partition, mine.ledger().position(), stalledMs / 1_000));
+            }
+        });
+        if (!user.isEventLoopContext()) {
+            return Future.succeededFuture(stalls); // work may block a worker
+        }
+        Future<Void> probe =
+                Future.future(ran -> user.runOnContext(there -> bridge.own().runOnContext(back -> ran.complete())));
+        return Retries.within(vertx, timeout, probe)
+                .map(stalls)
+                .otherwise(List.of("group " + settings.group() + " makes no progress: its event loop is blocked"));
+    }
+
+    @Override
+    public void confirmed(long sentMs, long heartbeatIntervalMs) {
+        confirmedUntilMs = sentMs + Math.max(CONFIRMATION_MS, 2 * heartbeatIntervalMs);
+    }
+
+    /** Returns false if the coordinator has been silent for so long that the session may end soon. Thread-safe. */
+    public boolean isConfirmed() {
+        return SteadyClock.nowMs() < confirmedUntilMs;
+    }
+
+    /** Returns the number of owned partitions. Thread-safe. */
+    public int partitionCount() {
+        return partitionCount;
+    }
+
+    @Override
+    public int rebalanceTimeoutMs() {
+        return (int) Math.min(
+                Integer.MAX_VALUE, terms.revokeTimeout().plus(REBALANCE_MARGIN).toMillis());
     }
 
     @Override
@@ -350,7 +415,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
             return Future.succeededFuture(false);
         }
         reader.remove(leaving.keySet());
-        return Retries.within(vertx, REVOKE_TIMEOUT, drain(leaving))
+        return awaitWork(leaving, drain(leaving))
                 .transform(done -> finalCommit(leaving, false))
                 .transform(committed -> {
                     if (committed.failed()) {
@@ -364,6 +429,22 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
                     notifyListener();
                     return Future.succeededFuture(true);
                 });
+    }
+
+    /** Waits for running work. After the revoke timeout, a processing cancels its calls, and gets time for them to return. */
+    private Future<Void> awaitWork(Map<TopicPartition, Owned> partitions, Future<Void> drained) {
+        Future<Void> inTime = Retries.within(vertx, terms.revokeTimeout(), drained);
+        if (!terms.isProcessing()) {
+            return inTime;
+        }
+        return inTime.recover(late -> {
+            partitions.values().forEach(mine -> mine.ledger().cancel());
+            return Retries.within(vertx, CANCEL_TIMEOUT, drained)
+                    .onFailure(running -> log.warn(
+                            "group {}: cancelled work on {} is still running, and may overlap with that of the next owner",
+                            settings.group(),
+                            partitions.keySet()));
+        });
     }
 
     /** Stops delivering these partitions, and completes when the application has finished their records. */
@@ -425,9 +506,17 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     private Owned own(TopicPartition partition, Uuid topic, GroupCommits.Position start) {
         Owned before = lostPartitions.remove(partition);
         if (!start.isCommitted() && before != null && before.topic().equals(topic) && !topic.equals(Uuid.ZERO_UUID)) {
-            return new Owned(topic, new AckLedger(before.ledger().position(), false));
+            return new Owned(topic, newLedger(before.ledger().position(), false, null));
         }
-        return new Owned(topic, new AckLedger(start.offset(), start.isCommitted()));
+        return new Owned(topic, newLedger(start.offset(), start.isCommitted(), start.metadata()));
+    }
+
+    private AckLedger newLedger(long offset, boolean isCommitted, @Nullable String metadata) {
+        AckLedger ledger = new AckLedger(offset, isCommitted);
+        if (terms.storesFinished()) {
+            ledger.inherit(FinishedOffsets.decode(offset, metadata));
+        }
+        return ledger;
     }
 
     /**
@@ -465,6 +554,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     private void notifyListener() {
         Set<TopicPartition> now = partitions();
+        partitionCount = now.size();
         user.runOnContext(there -> settings.listener().accept(now));
     }
 
@@ -508,7 +598,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         if (mine != null) {
             reader.remove(List.of(partition));
             mine.ledger().lose();
-            begin(Map.of(partition, new Owned(mine.topic(), new AckLedger(offset))));
+            begin(Map.of(partition, new Owned(mine.topic(), newLedger(offset, true, null))));
         }
     }
 
@@ -545,18 +635,18 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     private Future<Void> finalCommit(Map<TopicPartition, Owned> partitions, boolean isLeaving) {
         Map<TopicPartition, AckLedger> ledgers = ledgers(partitions);
         ledgers.values().forEach(AckLedger::lose);
-        return Retries.within(
-                vertx,
-                FINAL_COMMIT_TIMEOUT,
-                brokers.withRetries(
-                        FINAL_COMMIT_TIMEOUT,
-                        () -> commits.commit(ledgers, protocol.handle(), knownTopics, isLeaving)));
+        Duration timeout = isLeaving || !terms.isProcessing() ? FINAL_COMMIT_TIMEOUT : HANDOVER_COMMIT_TIMEOUT;
+        return Retries.within(vertx, timeout, brokers.withRetries(timeout, () -> {
+            // A member that was removed meanwhile must not overwrite the commits of the next owner.
+            ledgers.keySet().removeIf(partition -> !Objects.equals(owned.get(partition), partitions.get(partition)));
+            return commits.commit(ledgers, protocol.handle(), knownTopics, isLeaving);
+        }));
     }
 
     /** Commits offsets in a transaction. It completes on the caller's context, which may belong to another client. */
     public Future<Void> commitIn(
             String transactionalId, Identity writer, Map<TopicPartition, Long> positions, Runnable check) {
-        return bridge.call(() -> brokers.withRetries(REVOKE_TIMEOUT, () -> {
+        return bridge.call(() -> brokers.withRetries(TRANSACTION_COMMIT_TIMEOUT, () -> {
             check.run();
             return commits.commit(transactionalId, writer, positions, protocol.handle(), knownTopics);
         }));

@@ -18,6 +18,12 @@ public interface GroupProtocol {
         /** Called when the coordinator has accepted the member. */
         void joined();
 
+        /** Called when the coordinator has accepted a heartbeat that was sent at this time of the steady clock. */
+        void confirmed(long sentMs, long heartbeatIntervalMs);
+
+        /** Returns how long the coordinator must wait for this member to release a partition. */
+        int rebalanceTimeoutMs();
+
         /**
          * Sets the target assignment, with the topic id of each partition if the protocol has ids. The member revokes
          * all other partitions.

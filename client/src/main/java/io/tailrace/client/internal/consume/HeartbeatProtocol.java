@@ -2,6 +2,7 @@
 package io.tailrace.client.internal.consume;
 
 import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Collection;
@@ -25,7 +26,6 @@ final class HeartbeatProtocol implements GroupProtocol {
     private static final int VERSION = 1;
     private static final int LEAVE_EPOCH = -1;
     private static final int STATIC_LEAVE_EPOCH = -2;
-    private static final int REBALANCE_TIMEOUT_MS = 60_000;
     private static final long PAUSE_MS = 100;
     private static final long LONG_PAUSE_MS = 500;
 
@@ -101,7 +101,7 @@ final class HeartbeatProtocol implements GroupProtocol {
     private void heartbeat() {
         ConsumerGroupHeartbeatRequestData request = request();
         if (epoch == 0) {
-            request.setRebalanceTimeoutMs(REBALANCE_TIMEOUT_MS)
+            request.setRebalanceTimeoutMs(member.rebalanceTimeoutMs())
                     .setRackId(brokers.rack())
                     .setSubscribedTopicNames(topics)
                     .setTopicPartitions(List.of());
@@ -116,13 +116,14 @@ final class HeartbeatProtocol implements GroupProtocol {
         isReported = true;
         isSubscribed = true;
         isInFlight = true;
+        long sentMs = SteadyClock.nowMs();
         ask(request).onComplete(done -> {
             isInFlight = false;
             if (hasLeft) {
                 return;
             }
             if (done.succeeded()) {
-                take(done.result());
+                take(done.result(), sentMs);
             } else if (member.shouldRetry(done.cause())) {
                 retry();
             }
@@ -138,11 +139,12 @@ final class HeartbeatProtocol implements GroupProtocol {
         return List.copyOf(byId.values());
     }
 
-    private void take(ConsumerGroupHeartbeatResponseData response) {
+    private void take(ConsumerGroupHeartbeatResponseData response, long sentMs) {
         Errors error = GroupProtocol.memberError(Errors.forCode(response.errorCode()), epoch);
         switch (error) {
             case NONE -> {
                 member.joined();
+                member.confirmed(sentMs, response.heartbeatIntervalMs());
                 epoch = response.memberEpoch();
                 if (response.assignment() != null) {
                     Map<Uuid, List<Integer>> assigned = new HashMap<>();

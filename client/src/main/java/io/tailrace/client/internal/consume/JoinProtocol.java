@@ -3,6 +3,7 @@ package io.tailrace.client.internal.consume;
 
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Connections.Use;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -39,7 +40,6 @@ final class JoinProtocol implements GroupProtocol {
     private static final int HEARTBEAT_VERSION = 4;
     private static final int LEAVE_VERSION = 5;
     private static final int SESSION_TIMEOUT_MS = 45_000;
-    private static final int REBALANCE_TIMEOUT_MS = 60_000;
 
     /**
      * The timeout of JoinGroup. The coordinator waits for all members, which takes up to five minutes with the defaults
@@ -173,7 +173,7 @@ final class JoinProtocol implements GroupProtocol {
                 .setMemberId(memberId)
                 .setGroupInstanceId(instanceId)
                 .setSessionTimeoutMs(SESSION_TIMEOUT_MS)
-                .setRebalanceTimeoutMs(REBALANCE_TIMEOUT_MS)
+                .setRebalanceTimeoutMs(member.rebalanceTimeoutMs())
                 .setProtocolType(PROTOCOL_TYPE);
         byte[] subscription =
                 GroupAssignment.subscription(topics, member.owned().keySet(), generation, brokers.rack());
@@ -190,6 +190,7 @@ final class JoinProtocol implements GroupProtocol {
         memberId = joined.memberId();
         generation = joined.generationId();
         member.joined();
+        member.confirmed(SteadyClock.nowMs(), HEARTBEAT_MS);
         boolean isLeader = joined.leader().equals(memberId);
         Future<List<SyncGroupRequestAssignment>> shares = isLeader ? share(joined) : Future.succeededFuture(List.of());
         if (!isLeader) {
@@ -293,6 +294,7 @@ final class JoinProtocol implements GroupProtocol {
 
     private void heartbeat() {
         int mine = generation;
+        long sentMs = SteadyClock.nowMs();
         brokers.coordinator(group)
                 .compose(connection -> connection.<HeartbeatResponseData>ask(
                         new HeartbeatRequestData()
@@ -314,6 +316,7 @@ final class JoinProtocol implements GroupProtocol {
                     Errors error = Errors.forCode(done.result().errorCode());
                     switch (error) {
                         case NONE -> {
+                            member.confirmed(sentMs, HEARTBEAT_MS);
                             scheduleHeartbeat(HEARTBEAT_MS);
                             checkPartitions();
                         }

@@ -25,10 +25,10 @@ final class PeriodicCommits {
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.RegularCommits");
     private static final long PERIOD_MS = 1_000;
-    private static final long STUCK_MS = Duration.ofMinutes(1).toMillis();
 
     private final Vertx vertx;
     private final String group;
+    private final Duration stallTimeout;
     private final Supplier<Map<TopicPartition, AckLedger>> ledgers;
     private final Function<Map<TopicPartition, AckLedger>, Future<Void>> commit;
     private long timer = -1;
@@ -47,10 +47,12 @@ final class PeriodicCommits {
     PeriodicCommits(
             Vertx vertx,
             String group,
+            Duration stallTimeout,
             Supplier<Map<TopicPartition, AckLedger>> ledgers,
             Function<Map<TopicPartition, AckLedger>, Future<Void>> commit) {
         this.vertx = vertx;
         this.group = group;
+        this.stallTimeout = stallTimeout;
         this.ledgers = ledgers;
         this.commit = commit;
     }
@@ -64,6 +66,7 @@ final class PeriodicCommits {
     }
 
     private void commitRegularly() {
+        logStalls();
         if (isCommitting) {
             return;
         }
@@ -73,15 +76,18 @@ final class PeriodicCommits {
                 log.warn("group {} does not store the offsets of this member: {}", group, lastRefusal);
             }
         });
+    }
+
+    private void logStalls() {
         long nowMs = SteadyClock.nowMs();
         ledgers.get().forEach((partition, ledger) -> {
-            if (ledger.isStuck(nowMs, STUCK_MS)) {
+            if (ledger.isStuck(nowMs, stallTimeout.toMillis())) {
                 log.warn(
-                        "group {}: offset {} of {} has not been acknowledged for a minute; nothing after it can be"
-                                + " committed",
+                        "group {}: offset {} of {} has not been acknowledged for {}; the committed offset cannot pass it",
                         group,
                         ledger.position(),
-                        partition);
+                        partition,
+                        stallTimeout.toSeconds() == 60 ? "a minute" : stallTimeout.toSeconds() + " s");
             }
         });
     }

@@ -62,6 +62,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
     private final PendingPoll<List<RawRecords>> poll = new PendingPoll<>();
     private BiConsumer<String, TopicView> onRecreated = this::restart;
     private @Nullable Throwable failure;
+    private int portionBytes = PORTION_BYTES;
     private boolean isBounded;
     private boolean ended;
 
@@ -177,7 +178,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
             cursor.isPaused = false;
             arrived.resume(partition);
             deliver();
-            fetcher.fetch();
+            fetcher.resumed();
         }
     }
 
@@ -268,6 +269,12 @@ public final class Reader implements Lifecycle.Part, Steerable {
 
     // Delivery
 
+    /** Limits the next portions by the heap that copies of their records take. A portion has at least one record. */
+    void limitCopies(long maxBytes) {
+        portionBytes = (int) Math.max(1, Math.min(PORTION_BYTES, maxBytes));
+        fetcher.limitMemory();
+    }
+
     /**
      * Returns the next records of any partitions, as soon as there are some. The previous result must have completed.
      */
@@ -301,7 +308,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
     private List<RawRecords> take() {
         List<RawRecords> records = new ArrayList<>();
         try {
-            arrived.take(PORTION_BYTES, skips, records);
+            arrived.take(portionBytes, skips, records);
         } catch (CorruptRecordException damaged) {
             failAfter(records, damaged);
         }

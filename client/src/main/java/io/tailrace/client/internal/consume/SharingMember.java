@@ -56,7 +56,7 @@ public final class SharingMember implements Lifecycle.Part {
     private int epoch;
     private long timer = -1;
     private boolean isRouting;
-    private boolean isEnding;
+    private volatile boolean isEnding;
 
     public SharingMember(Vertx vertx, Brokers brokers, String group, List<String> topics) {
         this.vertx = vertx;
@@ -229,7 +229,9 @@ public final class SharingMember implements Lifecycle.Part {
     }
 
     void arrived(List<SharingSession.Acquired> records) {
-        if (!poll.complete(records)) {
+        if (isEnding) {
+            records.forEach(SharingSession.Acquired::abandon);
+        } else if (!poll.complete(records)) {
             arrived.add(records); // keep them for the next demand; another broker has met this one
         }
     }
@@ -239,7 +241,7 @@ public final class SharingMember implements Lifecycle.Part {
         if (failure != null) {
             return Future.failedFuture(failure);
         }
-        if (isEnding) {
+        if (left != null) {
             return Future.succeededFuture(List.of());
         }
         if (!arrived.isEmpty()) {
@@ -263,8 +265,15 @@ public final class SharingMember implements Lifecycle.Part {
     @Override
     public Future<Void> finish() {
         isEnding = true;
-        poll.complete(List.of());
-        return idle().eventually(this::leave);
+        arrived.forEach(records -> records.forEach(SharingSession.Acquired::abandon));
+        arrived.clear();
+        // The stream completes last, because its end closes the sessions, and with them the locks of running work.
+        return idle().eventually(this::leave).onComplete(gone -> poll.complete(List.of()));
+    }
+
+    /** Returns true once the stream must deliver no more records. Thread-safe. */
+    public boolean isEnding() {
+        return isEnding;
     }
 
     private Future<Void> idle() {

@@ -88,6 +88,14 @@ public final class SharingSession {
             return deliveries;
         }
 
+        /** Notes that the application will not get this record. The end of the session releases it. */
+        public void abandon() {
+            if (!isAcknowledged && connection == connections) {
+                isAcknowledged = true;
+                open--;
+            }
+        }
+
         public void acknowledge(byte type, Promise<Void> confirmed) {
             if (isAcknowledged || connection != connections) {
                 confirmed.fail(new InvalidRecordStateException(

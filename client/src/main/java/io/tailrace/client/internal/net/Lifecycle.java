@@ -49,6 +49,11 @@ public final class Lifecycle {
             return List.of();
         }
 
+        /** Describes the work of this stream that makes no progress. The result succeeds within the timeout. */
+        default Future<List<String>> stalls(Duration timeout) {
+            return Future.succeededFuture(List.of());
+        }
+
         /** Returns the group that this part is trying to join, or null. */
         default @Nullable String unjoinedGroup() {
             return null;
@@ -144,6 +149,15 @@ public final class Lifecycle {
 
     public List<Reading> reading() {
         return streams.stream().flatMap(stream -> stream.reading().stream()).toList();
+    }
+
+    public Future<List<String>> stalls(Duration timeout) {
+        List<Future<List<String>>> all =
+                streams.stream().map(stream -> stream.stalls(timeout)).toList();
+        return Future.all(all).map(done -> all.stream()
+                .flatMap(one -> one.result().stream())
+                .sorted()
+                .toList());
     }
 
     public void isWriting(Part writer) {

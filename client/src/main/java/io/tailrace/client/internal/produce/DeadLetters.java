@@ -26,7 +26,8 @@ public final class DeadLetters {
      * leaves no room for the failure, or not even for its origin. The names are those that SmallRye's connector uses,
      * so that the same tools can read them.
      */
-    public static List<List<Header>> headers(Headers own, TopicPartition partition, long offset, Throwable failure) {
+    public static List<List<Header>> headers(
+            Headers own, TopicPartition partition, long offset, long timestamp, Throwable failure) {
         List<Header> original = List.of(own.toArray());
         List<Header> reason = List.of(
                 header("dead-letter-exception-class-name", failure.getClass().getName()),
@@ -34,7 +35,8 @@ public final class DeadLetters {
         List<Header> origin = List.of(
                 header("dead-letter-topic", partition.topic()),
                 header("dead-letter-partition", Integer.toString(partition.partition())),
-                header("dead-letter-offset", Long.toString(offset)));
+                header("dead-letter-offset", Long.toString(offset)),
+                header("dead-letter-timestamp", Long.toString(timestamp)));
         return List.of(
                 Stream.of(original, reason, origin).flatMap(List::stream).toList(),
                 Stream.concat(original.stream(), origin.stream()).toList(),

@@ -34,6 +34,7 @@ public final class PackedRecords {
 
     private final TopicPartition partition;
     private final long endOffset;
+    private final int sizeBytes;
     private final Iterator<MutableRecordBatch> batches;
 
     /** The aborted transactions that start after the current batch. */
@@ -44,6 +45,7 @@ public final class PackedRecords {
     private long nextOffset;
     private @Nullable MutableRecordBatch batch;
     private boolean isCompressed;
+    private boolean countsCopies;
     private RawRecords.@Nullable Origin origin;
     private @Nullable CloseableIterator<Record> records;
 
@@ -59,9 +61,19 @@ public final class PackedRecords {
             List<AbortedTransaction> aborted) {
         this.partition = partition;
         this.endOffset = endOffset;
+        this.sizeBytes = bytes.sizeInBytes();
         this.batches = bytes.batches().iterator();
         this.nextOffset = offset;
         later.addAll(aborted);
+    }
+
+    public int sizeBytes() {
+        return sizeBytes;
+    }
+
+    /** Makes {@link #unpack} count each record with the heap of its {@linkplain RawRecord#copy copy}. */
+    public void countCopies() {
+        countsCopies = true;
     }
 
     /** Returns the offset after the consumed records, markers and aborted batches. */
@@ -106,6 +118,9 @@ public final class PackedRecords {
     }
 
     private int cost(Record record) {
+        if (countsCopies) {
+            return record.sizeInBytes() + RawRecord.OVERHEAD_BYTES;
+        }
         return isCompressed ? record.sizeInBytes() : Math.min(record.sizeInBytes(), RECORD_OBJECT_BYTES);
     }
 

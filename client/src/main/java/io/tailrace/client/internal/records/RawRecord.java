@@ -4,6 +4,7 @@ package io.tailrace.client.internal.records;
 import io.tailrace.client.internal.records.RawRecords.Origin;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.internal.Record;
@@ -19,19 +20,30 @@ public record RawRecord(
         @Nullable ByteBuffer key,
         @Nullable ByteBuffer value) {
 
+    /** The heap of a waiting record beside its bytes: buffers, header list and the entries of its scheduler. */
+    static final int OVERHEAD_BYTES = 384;
+
+    private static final int HEADER_OVERHEAD_BYTES = 96;
+
     /** Returns a record that shares the bytes of the fetch response. */
     public static RawRecord of(Origin origin, Record record) {
-        return of(origin, record, record.key(), record.value());
+        return new RawRecord(
+                origin,
+                record.offset(),
+                record.timestamp(),
+                new RecordHeaders(record.headers()),
+                record.key(),
+                record.value());
     }
 
     /** Returns a record with a copy of the bytes, so that a long wait does not retain the whole response. */
     public static RawRecord copy(Origin origin, Record record) {
-        return of(origin, record, copy(record.key()), copy(record.value()));
-    }
-
-    private static RawRecord of(Origin origin, Record record, @Nullable ByteBuffer key, @Nullable ByteBuffer value) {
+        Headers headers = new RecordHeaders();
+        for (Header header : record.headers()) {
+            headers.add(header.key(), header.value()); // a parsed header refers to the response
+        }
         return new RawRecord(
-                origin, record.offset(), record.timestamp(), new RecordHeaders(record.headers()), key, value);
+                origin, record.offset(), record.timestamp(), headers, copy(record.key()), copy(record.value()));
     }
 
     private static @Nullable ByteBuffer copy(@Nullable ByteBuffer bytes) {
@@ -40,6 +52,17 @@ public record RawRecord(
 
     public int sizeBytes() {
         return (key == null ? 0 : key.remaining()) + (value == null ? 0 : value.remaining());
+    }
+
+    /** Estimates the heap that a copy takes. */
+    public int heapBytes() {
+        int bytes = OVERHEAD_BYTES + sizeBytes();
+        for (Header header : headers.toArray()) {
+            bytes += HEADER_OVERHEAD_BYTES
+                    + header.key().length()
+                    + (header.value() == null ? 0 : header.value().length);
+        }
+        return bytes;
     }
 
     public TopicPartition topicPartition() {

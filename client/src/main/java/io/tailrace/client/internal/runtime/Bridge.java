@@ -7,6 +7,10 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -20,6 +24,7 @@ public final class Bridge {
     private final Context own;
     private final Context forOthers;
     private final Traces traces;
+    private final Map<Thread, Context> blockingCallers = new ConcurrentHashMap<>();
     private volatile CancelledSend lastCancelled = new CancelledSend(0);
 
     public Bridge(VertxInternals vertx) {
@@ -40,7 +45,35 @@ public final class Bridge {
     /** Returns the context on which the current caller gets its results. */
     public Context caller() {
         Context current = Vertx.currentContext();
-        return current == null ? forOthers : current;
+        if (current != null) {
+            return current;
+        }
+        return blockingCallers.isEmpty() ? forOthers : blockingCallers.getOrDefault(Thread.currentThread(), forOthers);
+    }
+
+    /** Makes this context the {@link #caller} of the current thread, so that its sends continue that trace. Returns the undo. */
+    public Runnable actFor(Context context) {
+        Thread thread = Thread.currentThread();
+        blockingCallers.put(thread, context);
+        return () -> blockingCallers.remove(thread);
+    }
+
+    /** Emits the fallback if the work takes too long. It uses the JDK's timer, which a blocked event loop cannot delay. */
+    public <T> Uni<T> orAfter(long timeoutMs, T fallback, Uni<T> work) {
+        return Uni.createFrom().emitter(emitter -> {
+            Context caller = Vertx.currentContext();
+            CompletableFuture<T> timer =
+                    new CompletableFuture<T>().completeOnTimeout(fallback, timeoutMs, TimeUnit.MILLISECONDS);
+            var unused = timer.thenAccept(late -> {
+                if (caller == null) {
+                    emitter.complete(late);
+                } else {
+                    caller.runOnContext(back -> emitter.complete(late));
+                }
+            });
+            emitter.onTermination(() -> timer.cancel(false));
+            work.subscribe().with(emitter::complete, emitter::fail);
+        });
     }
 
     /**

@@ -29,6 +29,13 @@ public final class Traces {
         void ended(@Nullable Throwable failure);
     }
 
+    /** A tracer that can make the span of a context the current one of a thread, for example for log lines. */
+    public interface Scopes {
+
+        /** Opens the scope on the calling thread, and returns the task that closes it. */
+        Runnable open(Context context);
+    }
+
     private record Untraced(Context context) implements Work {
 
         @Override
@@ -68,6 +75,11 @@ public final class Traces {
 
     public boolean isOn() {
         return tracer != null;
+    }
+
+    /** Calls {@link Scopes#open}, if the tracer has it. */
+    public Runnable openScope(Context context) {
+        return tracer instanceof Scopes scopes ? scopes.open(context) : () -> {};
     }
 
     /** Sends the record as a part of the subscriber's trace. */
