@@ -2,6 +2,7 @@
 package io.tailrace.gateway.httpapi;
 
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.NotReadyException;
 import io.tailrace.gateway.loop.LoopDependencies;
@@ -39,13 +40,14 @@ record HealthResource(LoopDependencies shared, Supplier<Future<List<String>>> tr
 
     /**
      * Returns how many replicas of a node are out of sync. Replicas that a reassignment is still adding are not
-     * counted.
+     * counted, nor those without a leader to copy from: one offline partition would keep healthy nodes unready.
      */
     static long outOfSync(ClusterImage image, int nodeId) {
         return image.topics().values().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .filter(it -> it.replicas().contains(nodeId) && !it.isr().contains(nodeId))
                 .filter(it -> !it.addingReplicas().contains(nodeId))
+                .filter(it -> it.leader() != PartitionImage.NO_LEADER)
                 .count();
     }
 
