@@ -9,7 +9,7 @@ services:
     build: { context: ../.., dockerfile: conf/container/Dockerfile }
     scale: ${NODES:-3}
     restart: unless-stopped
-    stop_grace_period: 60s
+    stop_grace_period: 90s
     ulimits: { nofile: 65536 }
     ports: ["127.0.0.1:8080-8099:8080", "127.0.0.1:9092-9111:29092"]
     command: &start [sh, -c, "export TAILRACE_ADVERTISED_LISTENERS=INSIDE://$$(hostname -i):29092; exec tailrace start"]
@@ -28,6 +28,7 @@ services:
     profiles: [stateless]
     image: tailrace:latest
     restart: unless-stopped
+    stop_grace_period: 90s
     ulimits: { nofile: 65536 }
     ports: ["127.0.0.1:8100-8119:8080"]
     command: *start

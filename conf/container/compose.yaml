@@ -5,7 +5,7 @@ x-node: &node
   image: tailrace:latest
   build: { context: ../.., dockerfile: conf/container/Dockerfile }
   restart: unless-stopped
-  stop_grace_period: 60s
+  stop_grace_period: 90s
   ulimits: { nofile: 65536 }
 # Each node tells the others the address that its container has.
 x-environment: &environment

@@ -24,6 +24,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.http.NotReadyException;
 import io.tailrace.protocol.health.ProblemCode;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -58,8 +59,7 @@ public final class Broker {
     public static final String HTTP = "HTTP";
 
     /**
-     * The time limit of a stop; the next start recovers what was still open. It exceeds a slow disk's sync, and is below the advised grace
-     * period of containers.
+     * The time limit of a stop, in addition to {@code controlled.shutdown.wait.ms}. The next start recovers what was still open.
      */
     public static final long STOP_TIMEOUT_MS = 60_000;
 
@@ -83,6 +83,7 @@ public final class Broker {
     private volatile @Nullable KafkaListeners listeners;
     private volatile OptionalInt httpPort = OptionalInt.empty();
     private volatile boolean stopping;
+    private volatile long stopStartMs;
     private volatile boolean isStamped;
 
     private Broker(Vertx vertx, BrokerConfig config, ClusterPort clusterPort, NodeStorage storage) {
@@ -199,7 +200,7 @@ public final class Broker {
                 new Component("listeners", this::listen, this::closeListeners),
                 Component.starting("membership", this::joinMembership),
                 Component.verticles("JMX", vertx, this::startJmx),
-                new Component("gateway", this::startGateway, gateway::stop),
+                new Component("gateway", this::startGateway, this::stopGateway),
                 Component.starting("certificate renewal", this::watchCertificates)));
     }
 
@@ -292,6 +293,10 @@ public final class Broker {
                 .onSuccess(port -> httpPort = port);
     }
 
+    private Future<?> stopGateway() {
+        return gateway.stop(stopBudget().drainTimeoutMs(SteadyClock.nowMs() - stopStartMs));
+    }
+
     /** A stopping node of a shared address is not ready for new clients, since it would cut their relays. */
     private Future<List<String>> readiness() {
         return stopping && !config.listeners().loadBalancer().shared().isEmpty()
@@ -329,7 +334,11 @@ public final class Broker {
 
     /** How long {@link #stop} may take: longer while other nodes cannot do without this one. */
     public long stopTimeoutMs() {
-        return STOP_TIMEOUT_MS + config.cluster().shutdownWaitMs();
+        return stopBudget().timeoutMs();
+    }
+
+    private StopBudget stopBudget() {
+        return new StopBudget(config.cluster().shutdownWaitMs());
     }
 
     /** Completes, with the reason, if the node can go on no longer: the process must stop. */
@@ -339,6 +348,7 @@ public final class Broker {
 
     /** Stops cleanly: what was taken is answered, what was written is synced. Never fails; what went wrong is logged. */
     public Future<Void> stop() {
+        stopStartMs = SteadyClock.nowMs();
         stopping = true;
         core.health.stopping();
         Promise<Void> stopped = Promise.promise();

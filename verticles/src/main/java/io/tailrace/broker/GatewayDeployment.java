@@ -53,6 +53,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -241,10 +242,13 @@ final class GatewayDeployment {
         return Future.succeededFuture(OptionalInt.empty());
     }
 
-    Future<Void> stop() {
+    Future<Void> stop(long drainTimeoutMs) {
         String id = deployed.get();
         Followers running = followers.getAndSet(null);
         return (running == null ? Future.<Void>succeededFuture() : running.streams.drain())
+                .timeout(drainTimeoutMs, TimeUnit.MILLISECONDS)
+                .onFailure(late -> LOG.warn("the stop has no time left for the writes to durable streams; a client that repeats one may store it twice"))
+                .otherwiseEmpty()
                 .compose(drained -> id == null ? Future.<Void>succeededFuture() : vertx.undeploy(id))
                 .eventually(() -> running == null ? Future.succeededFuture() : running.close());
     }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public final class RunningBrokers {
 
     /** Slightly longer than a broker's maximum shutdown time. */
-    private static final long STOP_TIMEOUT_S = 70;
+    private static final long STOP_TIMEOUT_S = 95;
 
     /** On Windows, Java cannot read the arguments of other processes. */
     private static final boolean IS_WINDOWS =
