@@ -28,15 +28,6 @@
       </includes>
     </fileSet>
     <fileSet>
-      <directory>../conf</directory>
-      <outputDirectory>conf</outputDirectory>
-      <includes>
-        <include>*.properties</include>
-        <include>*.json</include>
-        <include>prometheus-alerts.yml</include>
-      </includes>
-    </fileSet>
-    <fileSet>
       <directory>../verticles/target</directory>
       <outputDirectory/>
       <includes>
@@ -48,21 +39,13 @@
       </includes>
     </fileSet>
     <fileSet>
-      <directory>..</directory>
+      <!-- Written by Manual.java -->
+      <directory>target/manual</directory>
       <outputDirectory/>
-      <includes>
-        <include>LICENSE</include>
-        <!-- The manual, in the layout of the repository, so that the links between its pages work -->
-        <include>*.md</include>
-        <include>docs/**</include>
-        <include>client/README.md</include>
-        <include>client/*/README.md</include>
-        <include>examples/README.md</include>
-        <include>examples/java/README.md</include>
-        <include>schemas/README.md</include>
-        <include>test-kit/README.md</include>
-        <include>websocket-gateway/src/main/web/README.md</include>
-      </includes>
+    </fileSet>
+    <fileSet>
+      <directory>licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
     </fileSet>
     <fileSet>
       <directory>target/licences</directory>

@@ -86,6 +86,16 @@
                   </includes>
                 </filter>
               </filters>
+              <transformers>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/LICENSE</resource>
+                  <file>${project.basedir}/../LICENSE</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/LICENSE-protobuf</resource>
+                  <file>${project.basedir}/../packaging/licenses/protobuf.txt</file>
+                </transformer>
+              </transformers>
               <relocations>
                 <relocation><pattern>com.squareup.wire.</pattern><shadedPattern>io.tailrace.schemas.wire.</shadedPattern></relocation>
               </relocations>

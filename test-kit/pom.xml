@@ -107,6 +107,12 @@
                   </excludes>
                 </filter>
               </filters>
+              <transformers>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/LICENSE-re2j</resource>
+                  <file>${project.basedir}/../packaging/licenses/re2j.txt</file>
+                </transformer>
+              </transformers>
               <relocations>
                 <relocation><pattern>io.tailrace.protocol.</pattern><shadedPattern>io.tailrace.testing.protocol.</shadedPattern></relocation>
                 <relocation><pattern>io.tailrace.log.</pattern><shadedPattern>io.tailrace.testing.log.</shadedPattern></relocation>

@@ -3,38 +3,43 @@ package io.tailrace.broker.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.Command;
 import io.tailrace.support.Golden;
 import java.io.IOException;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.PathMatcher;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class ArchiveManualTest {
 
-    private static List<String> find(String regex, String text) {
-        return Pattern.compile(regex)
-                .matcher(text)
-                .results()
-                .map(found -> found.group(1))
-                .toList();
-    }
+    private static final Pattern LINK = Pattern.compile("]\\(([^):#\\s]+)[#)]");
 
     @Test
-    void theArchiveHasTheReadmeAndEachPageThatTheManualsIndexLinks() throws IOException {
-        String descriptor = Files.readString(Golden.REPOSITORY.resolve("packaging/archive.xml"));
-        String fromTheTop = String.join("", find("(?s)<directory>\\.\\.</directory>(.*?)</fileSet>", descriptor));
-        List<PathMatcher> packed = find("<include>(.*?)</include>", fromTheTop).stream()
-                .map(glob -> FileSystems.getDefault().getPathMatcher("glob:" + glob))
-                .toList();
-        String index = Files.readString(Golden.REPOSITORY.resolve("docs/README.md"));
+    void theArchiveHasTheWholeManualAndNoDeadLink(@TempDir Path archive) throws Exception {
+        Command.of(Command.jdkTool("java"), "-XX:TieredStopAtLevel=1", "packaging/Manual.java", ".", archive.toString())
+                .in(Golden.REPOSITORY)
+                .run()
+                .assertSuccess();
 
-        assertThat(find("]\\(([^):#]+\\.md)", index))
-                .map(link -> Path.of("docs").resolve(link).normalize())
-                .contains(Path.of("README.md"), Path.of("docs/operations/install.md"))
-                .allMatch(page -> packed.stream().anyMatch(glob -> glob.matches(page)));
+        try (Stream<Path> files = Files.walk(archive)) {
+            for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+                assertThat(links(page)).as("%s", page).allMatch(link -> Files.exists(page.resolveSibling(link)));
+            }
+        }
+        assertThat(links(Golden.REPOSITORY.resolve("docs/README.md")))
+                .filteredOn(link -> link.endsWith(".md"))
+                .contains("operations/install.md")
+                .isSubsetOf(links(archive.resolve("docs/README.md")));
+        assertThat(List.of("README.md", "LICENSE", "NOTICE", "conf/tailrace.properties", "examples/java/src/main/java"))
+                .allMatch(file -> Files.exists(archive.resolve(file)));
+    }
+
+    private static List<String> links(Path page) throws IOException {
+        String prose = Files.readString(page).replaceAll("(?s)```.*?```|`[^`\\n]*`", "");
+        return LINK.matcher(prose).results().map(link -> link.group(1)).toList();
     }
 }
