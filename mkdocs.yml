@@ -113,6 +113,7 @@ nav:
   - Operations:
       - Set up:
           - operations/sizing.md
+          - operations/jvm.md
           - operations/install.md
           - operations/cluster.md
           - operations/containers.md

@@ -2,6 +2,7 @@
 rem SPDX-License-Identifier: Apache-2.0
 rem Tailrace's launcher for Windows, as bin/tailrace is elsewhere: builds when there is no jar, sets the JVM's flags, runs the command.
 rem JAVA_HOME names the Java to use, TAILRACE_JVM_OPTS and KAFKA_HEAP_OPTS have further flags. The other files here come with their name as first word.
+rem TAILRACE_HEAP and TAILRACE_DIRECT_MEMORY replace the shares of the machine: docs/operations/jvm.md.
 setlocal
 for %%p in ("%~dp0..\..") do set "home=%%~fp"
 set "built=%home%"
@@ -45,21 +46,21 @@ rem The dot keeps a final backslash from escaping the quote.
 set logs="-Dkafka.logs.dir=%LOG_DIR:"=%\."
 
 :flags
-set "given= %kafka% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS%"
+set "sizes="
+if defined TAILRACE_DIRECT_MEMORY set "sizes=-XX:MaxDirectMemorySize=%TAILRACE_DIRECT_MEMORY%"
+if defined TAILRACE_HEAP set "sizes=%sizes% -Xmx%TAILRACE_HEAP%"
+set "given= %JAVA_TOOL_OPTIONS% %JDK_JAVA_OPTIONS% %kafka% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %sizes% %TAILRACE_JVM_OPTS% %_JAVA_OPTIONS% "
 set "given=%given:"=%"
-rem The JVM refuses to start if two collectors are selected.
+rem The JVM refuses to start if two collectors are selected. The user's is repeated, as the JVM reads its own variables first.
 set "collector="
-set "others=%given:+UseG1GC=%"
-set "others=%others:+UseZGC=%"
-set "others=%others:+UseShenandoahGC=%"
-set "others=%others:+UseParallelGC=%"
-set "others=%others:+UseSerialGC=%"
-if not "%others%"=="%given%" set "collector=-XX:-UseSerialGC -XX:-UseParallelGC"
-rem The JVM refuses a maximum heap below the initial heap.
-set "others=%given:-Xmx=%"
-set "others=%others:MaxHeapSize=%"
+if not "%given:+UseG1GC=%"=="%given%" set "collector=G1"
+if not "%given:+UseZGC=%"=="%given%" set "collector=Z"
+if not "%given:+UseShenandoahGC=%"=="%given%" set "collector=Shenandoah"
+if not "%given:+UseParallelGC=%"=="%given%" set "collector=Parallel"
+if not "%given:+UseSerialGC=%"=="%given%" set "collector=Serial"
+if defined collector set "collector=-XX:-UseSerialGC -XX:-UseParallelGC -XX:+Use%collector%GC"
 set "begin="
-if "%kind%"=="broker" if not "%others%"=="%given%" set "begin=-Xms0"
+if "%kind%"=="broker" call :size_broker
 rem JMX of a broker, as by Kafka's scripts: docs/reference/jmx.md.
 set "jmx="
 if not "%kind%"=="broker" goto java
@@ -70,4 +71,83 @@ if defined KAFKA_JMX_OPTS set jmx=-Dtailrace.jmx=true %jmx% %KAFKA_JMX_OPTS%
 
 :java
 rem Java 21 does not know the second flag, and need not.
-"%java%" -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow "@%home%\bin\jvm\common" "@%home%\bin\jvm\%kind%" %begin% %collector% %logs% %jmx% %kafka% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS% "-Dtailrace.home=%home%" -jar "%built%\tailrace.jar" %*
+"%java%" -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow "@%home%\bin\jvm\common" "@%home%\bin\jvm\%kind%" %begin% %collector% %logs% %jmx% %kafka% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %sizes% %TAILRACE_JVM_OPTS% "-Dtailrace.home=%home%" -jar "%built%\tailrace.jar" %*
+exit /b %errorlevel%
+
+rem Sets begin to the flags for a broker's heap, buffers, cores and collector, by the rule of bin/tailrace.
+:size_broker
+rem The JVM's default heap is a quarter of the memory. Asking it is quicker than starting PowerShell.
+setlocal
+set "JAVA_TOOL_OPTIONS="
+set "JDK_JAVA_OPTIONS="
+set "_JAVA_OPTIONS="
+set "report=%TEMP%\tailrace-%RANDOM%-%TIME:~-2%.txt"
+"%java%" -XX:+UseSerialGC -Xms8m -XX:MaxRAMPercentage=25 -XX:+PrintFlagsFinal -version > "%report%" 2> nul
+set "value=512m"
+if exist "%report%" for /f "usebackq tokens=2,4" %%a in ("%report%") do if "%%a"=="MaxHeapSize" set "value=%%b"
+del "%report%" 2> nul
+endlocal & set "value=%value%"
+call :to_mib
+set /a "quarter=mib, heap=mib, buffers=mib*3/2, cores=mib/32"
+if %heap% lss 512 set "heap=512"
+if %heap% gtr 31744 set "heap=31744"
+if %buffers% lss 512 set "buffers=512"
+call :read_choices
+if defined percent set /a "heap=quarter*percent/25"
+set "value=%initial%"
+call :to_mib
+if %mib% gtr %heap% set "heap=%mib%"
+set "value=%max_heap%"
+call :to_mib
+if defined value set "heap=%mib%"
+rem With -Xms0, a heap has its full size from the start.
+if not defined initial if defined value set "initial=0"
+if not defined initial if %heap% lss 512 set "initial=0"
+if defined initial set "begin=-Xms%initial%"
+if not defined value set "value=%heap%m"
+set "begin=%begin% -Xmx%value%"
+set "value=%max_buffers%"
+if not defined value set "value=%buffers%m"
+set "begin=%begin% -XX:MaxDirectMemorySize=%value%"
+set "value=%chosen_cores%"
+set /a "present=NUMBER_OF_PROCESSORS"
+if not defined value if %present% gtr %cores% set "begin=%begin% -XX:ActiveProcessorCount=%cores%"
+if %present% gtr 0 if %present% lss %cores% set "cores=%present%"
+if defined value set "cores=%value%"
+if defined collector exit /b
+if %heap% leq 512 exit /b
+set /a "young=cores*32, third=heap/3"
+if %young% gtr %third% set "young=%third%"
+set begin=%begin% "@%home%\bin\jvm\large-heap" -XX:MaxNewSize=%young%m
+exit /b
+
+rem Reads the user's sizes word by word; the last one wins.
+:read_choices
+for %%v in (max_heap initial percent max_buffers chosen_cores) do set "%%v="
+set "rest=%given:;=% .end ."
+:next_word
+for /f "tokens=1" %%a in ("%rest%") do set "word=%%a"
+for /f "tokens=1,*" %%a in ("%rest%") do set "rest=%%b"
+if "%word%"==".end" exit /b
+if "%word:~0,4%"=="-Xmx" set "max_heap=%word:-Xmx=%"
+if "%word:~0,4%"=="-Xms" set "initial=%word:-Xms=%"
+for /f "tokens=1,2 delims=.=" %%a in ("%word%") do (
+  if "%%a"=="-XX:MaxHeapSize" set "max_heap=%%b"
+  if "%%a"=="-XX:MaxRAMPercentage" set "percent=%%b"
+  if "%%a"=="-XX:MaxDirectMemorySize" set "max_buffers=%%b"
+  if "%%a"=="-XX:ActiveProcessorCount" set "chosen_cores=%%b"
+)
+goto next_word
+
+rem Sets mib from a size in value, such as 2g. Numbers have only 32 bits here, so bytes lose their last four digits first.
+:to_mib
+set "mib=0"
+if not defined value exit /b
+set "unit=%value:~-1%"
+set "number=%value:~0,-1%"
+set "short=%value:~0,-4%"
+set /a "mib=short*10/1049"
+if /i "%unit%"=="k" set /a "mib=number/1024"
+if /i "%unit%"=="m" set /a "mib=number"
+if /i "%unit%"=="g" set /a "mib=number*1024"
+exit /b

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Starts a Tailrace node from its jar, with the flags that {@code bin/tailrace} gives the JVM.
+ * Starts a Tailrace node from its jar, with the flags that {@code bin/tailrace} gives the JVM on a small machine.
  *
  * @param program the path of a {@code tailrace.jar} that lies beside its libraries, or a class path
  * @param home the folder that has {@code bin/jvm}
@@ -152,7 +152,7 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
             command.add("--sun-misc-unsafe-memory-access=allow");
         }
         if (java >= AOT_CACHE) {
-            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining"));
+            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining", "-XX:-AOTAdapterCaching"));
         }
         if (program.endsWith(".jar") && !program.contains(File.pathSeparator)) {
             command.addAll(archive(Path.of(program)));

@@ -41,7 +41,7 @@ final class CommandTraining {
                             Path.of(System.getProperty("java.home"), "bin", "java")
                                     .toString(),
                             "-XX:TieredStopAtLevel=1",
-                            "-XX:+UseSerialGC",
+                            "-XX:+UseSerialGC", "-Xms32m", "-Xmx256m", "-XX:ActiveProcessorCount=2",
                             "-cp",
                             System.getProperty("java.class.path"),
                             "io.tailrace.broker.Main",
@@ -56,7 +56,7 @@ final class CommandTraining {
                     .redirectOutput(log.toFile());
             builder.environment()
                     .keySet()
-                    .removeIf(name -> name.startsWith("TAILRACE_")); // they are meant for the real node
+                    .removeIf(name -> name.matches("TAILRACE_.*|.*JAVA_.*OPTIONS")); // they are meant for the real node
             Process node = builder.start();
             try {
                 return train(node, "localhost:" + port, log);

@@ -70,6 +70,7 @@ final class StartCommand {
     /** Starts a node, waits until it serves, and prints the banner. */
     static Broker serve(BrokerConfig config) throws InterruptedException {
         Preflight.check(config).forEach(LOG::warn);
+        JvmSummary.log();
         Broker broker = started(Broker.start(config));
         if (config.node().logsJson()) {
             LOG.info("{}", Banner.line(config, broker.ports()));

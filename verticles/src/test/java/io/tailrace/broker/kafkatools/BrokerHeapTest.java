@@ -25,7 +25,9 @@ class BrokerHeapTest {
         "TAILRACE_HEAP, 100m, 100",
         "TAILRACE_HEAP, 1g, 1024",
         "KAFKA_HEAP_OPTS, -Xmx64M -Xms64M, 64",
-        "KAFKA_HEAP_OPTS, -XX:MaxHeapSize=64m, 64"
+        "KAFKA_HEAP_OPTS, -XX:MaxHeapSize=64m, 64",
+        "JAVA_TOOL_OPTIONS, -Xmx100m, 100",
+        "JDK_JAVA_OPTIONS, -Xmx1g, 1024"
     })
     void ofTheSizeThatIsAskedFor(String variable, String value, long mebibytes) throws Exception {
         assertThat(flags(variable, value, SHOW))
@@ -40,10 +42,24 @@ class BrokerHeapTest {
                 .containsPattern(" MaxHeapSize += " + (96L << 20) + " ");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "TAILRACE_HEAP, 512m, Serial",
+        "TAILRACE_HEAP, 600m, G1",
+        "JAVA_TOOL_OPTIONS, -Xmx256m -XX:+UseG1GC, G1",
+        "JAVA_TOOL_OPTIONS, -Xmx1g -XX:+UseSerialGC, Serial",
+        "JDK_JAVA_OPTIONS, -XX:+UseParallelGC, Parallel",
+        "_JAVA_OPTIONS, -XX:+UseParallelGC, Parallel",
+        "KAFKA_HEAP_OPTS, -Xmx256m -XX:+UseCompressedOops -XX:+DisableExplicitGC, Serial"
+    })
+    void theCollectorFollowsTheHeapUnlessOneIsChosen(String variable, String value, String collector) throws Exception {
+        assertThat(flags(variable, value, SHOW)).containsPattern(" Use" + collector + "GC += true ");
+    }
+
     /** Returns the flags that the launcher's JVM prints instead of starting a broker. */
     private String flags(String variable, String value, String options) throws Exception {
         Path bin = Files.createDirectories(home.resolve("bin/jvm")).getParent();
-        for (String file : new String[] {"tailrace", "jvm/common", "jvm/broker"}) {
+        for (String file : new String[] {"tailrace", "jvm/common", "jvm/broker", "jvm/large-heap"}) {
             Files.copy(Golden.REPOSITORY.resolve("bin").resolve(file), bin.resolve(file));
         }
         Files.createFile(home.resolve("tailrace.jar"));

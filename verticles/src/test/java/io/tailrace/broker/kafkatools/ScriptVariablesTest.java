@@ -18,6 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher reads the variables of Kafka's scripts. A script that prints its arguments stands in for Java. */
 @DisabledOnOs(OS.WINDOWS)
@@ -34,7 +36,7 @@ final class ScriptVariablesTest {
         Path bin = Files.createDirectories(home.resolve("bin"));
         Files.copy(Golden.REPOSITORY.resolve("bin/tailrace"), bin.resolve("tailrace"));
         Files.setPosixFilePermissions(
-                Files.writeString(bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n"),
+                Files.writeString(bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\" $JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS\n"),
                 PosixFilePermissions.fromString("rwx------"));
         Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25\"\n");
         Files.createFile(home.resolve("tailrace.jar"));
@@ -63,6 +65,26 @@ final class ScriptVariablesTest {
         for (String command : List.of("start", "kafka-server-stop")) {
             assertThat(run(variables, command)).isEqualTo(run(Map.of(), command));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TAILRACE_JVM_OPTS", "KAFKA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
+    void commandsInAContainerLeaveTheAgentsToTheNode(String variable) throws Exception {
+        String[] agents = {"-javaagent:exporter.jar=7071:a.yml", "-agentlib:jdwp=address=*:5005", "-Dcom.sun.management.jmxremote.port=9999", "-Xlog:gc*:file=gc.log"};
+        String flags = String.join(" ", agents) + " -Dkept=$HOME";
+        Map<String, String> inImage = Map.of(variable, flags, "TAILRACE_KAFKA_VARIABLES", "true");
+
+        assertThat(run(inImage, "kafka-server-start")).contains(agents);
+        assertThat(run(inImage, "connect-distributed")).contains(agents);
+        assertThat(run(inImage, "kafka-topics")).contains("-Dkept=$HOME").doesNotContain(agents);
+        assertThat(run(Map.of(variable, flags), "status")).doesNotContain(agents);
+        assertThat(run(Map.of(variable, flags), "kafka-topics")).contains(agents);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"start", "status"})
+    void noMachineCodeIsLoadedFromAnArchive(String command) throws Exception {
+        assertThat(run(Map.of(), command)).contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
     }
 
     @Test
@@ -101,6 +123,7 @@ final class ScriptVariablesTest {
                         .toList())
                 .env("JAVA_HOME", home.toString())
                 .env("CACHE_DIRECTORY", "/dev/null") // no folder, so no archive is made
+                .unset("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
                 .env(variables);
     }
 }
