@@ -54,11 +54,13 @@ spec:
     metadata: { labels: { app: tailrace } }
     spec:
       # Pods that stop together wait until other nodes have what only they had: an hour at most. A restart takes seconds.
-      terminationGracePeriodSeconds: 3600
+      # This is controlled.shutdown.wait.ms, and 60 s for the rest of a stop.
+      terminationGracePeriodSeconds: 3640
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
         fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:

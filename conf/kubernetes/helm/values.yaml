@@ -120,11 +120,14 @@ stateless:
   minReplicas: 2
   maxReplicas: 10
   cpuPercent: 70
+  # Also scales by the use of the gateways' memory, for example at 60. Needs tailrace_gateway_memory_utilization in the custom metrics API. 0 is off.
+  gatewayMemoryPercent: 0
   resources:
     requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 1Gi }
 
 # Pods that stop together wait until other nodes have what only they had, and at most so long (20 or more). A restart takes seconds.
+# Kubernetes kills a pod 40 s after this time, so that it can still close its logs.
 gracePeriodSeconds: 3600
 
 scaleDown:

@@ -206,7 +206,8 @@ metadata:
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  terminationGracePeriodSeconds: {{ int .Values.gracePeriodSeconds }}
+  # controlled.shutdown.wait.ms, and 60 s for the rest of a stop.
+  terminationGracePeriodSeconds: {{ add (sub .Values.gracePeriodSeconds 20) 60 }}
   {{- if and (include "tailrace.serviceAccount" .) (not $pod.serviceAccountName) }}
   serviceAccountName: {{ include "tailrace.serviceAccount" . }}
   {{- end }}
@@ -217,6 +218,7 @@ spec:
     runAsUser: 10001
     fsGroup: 10001
     {{- end }}
+    fsGroupChangePolicy: OnRootMismatch
     seccompProfile: { type: RuntimeDefault }
   {{- end }}
   {{- if not (hasKey $pod "affinity") }}

@@ -66,6 +66,18 @@ spec:
   template:
     {{- include "tailrace.pod" (merge (dict "part" "stateless" "resources" .Values.stateless.resources) .) | nindent 4 }}
 ---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $stateless }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      {{- include "tailrace.selector" . | nindent 6 }}
+      app.kubernetes.io/component: stateless
+---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -78,6 +90,10 @@ spec:
   metrics:
     - type: Resource
       resource: { name: cpu, target: { type: Utilization, averageUtilization: {{ .Values.stateless.cpuPercent }} } }
+    {{- with int .Values.stateless.gatewayMemoryPercent }}
+    - type: Pods
+      pods: { metric: { name: tailrace_gateway_memory_utilization }, target: { type: AverageValue, averageValue: {{ mul . 10 }}m } }
+    {{- end }}
   # Browsers connect again when their node goes: few at a time.
   behavior:
     scaleDown: { stabilizationWindowSeconds: 600, policies: [{ type: Pods, value: 1, periodSeconds: 60 }] }
