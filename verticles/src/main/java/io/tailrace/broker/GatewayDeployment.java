@@ -247,7 +247,9 @@ final class GatewayDeployment {
         Followers running = followers.getAndSet(null);
         return (running == null ? Future.<Void>succeededFuture() : running.streams.drain())
                 .timeout(drainTimeoutMs, TimeUnit.MILLISECONDS)
-                .onFailure(late -> LOG.warn("the stop has no time left for the writes to durable streams; a client that repeats one may store it twice"))
+                .onFailure(
+                        late -> LOG.warn(
+                                "the stop has no time left for the writes to durable streams; a client that repeats one may store it twice"))
                 .otherwiseEmpty()
                 .compose(drained -> id == null ? Future.<Void>succeededFuture() : vertx.undeploy(id))
                 .eventually(() -> running == null ? Future.succeededFuture() : running.close());

@@ -18,7 +18,11 @@ final class StopBudgetTest {
 
     /** {@code conf/kubernetes/check} has the same test for pods. */
     @ParameterizedTest
-    @CsvSource({"packaging/debian/tailrace.service, 1", "conf/container/compose.yaml, 1", "conf/container/compose-scaled.yaml, 2"})
+    @CsvSource({
+        "packaging/debian/tailrace.service, 1",
+        "conf/container/compose.yaml, 1",
+        "conf/container/compose-scaled.yaml, 2"
+    })
     void eachSupervisorAllowsAWholeStop(String file, int services) throws IOException {
         assertThat(Pattern.compile("(?:TimeoutStopSec=|stop_grace_period: )(\\d+)")
                         .matcher(Files.readString(Golden.REPOSITORY.resolve(file)))
@@ -30,7 +34,9 @@ final class StopBudgetTest {
 
     @Test
     void onlyALongHandoverShortensTheWaitForStreams() {
-        assertThat(budget.drainTimeoutMs(10_000)).as("covers the retries of a write").isGreaterThan(45_000);
+        assertThat(budget.drainTimeoutMs(10_000))
+                .as("covers the retries of a write")
+                .isGreaterThan(45_000);
         assertThat(budget.drainTimeoutMs(40_000)).isEqualTo(25_000);
         assertThat(budget.drainTimeoutMs(100_000)).isOne();
     }

@@ -152,7 +152,8 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
             command.add("--sun-misc-unsafe-memory-access=allow");
         }
         if (java >= AOT_CACHE) {
-            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining", "-XX:-AOTAdapterCaching"));
+            command.addAll(
+                    List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining", "-XX:-AOTAdapterCaching"));
         }
         if (program.endsWith(".jar") && !program.contains(File.pathSeparator)) {
             command.addAll(archive(Path.of(program)));

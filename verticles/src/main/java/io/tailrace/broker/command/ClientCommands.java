@@ -24,7 +24,7 @@ public final class ClientCommands {
      * Runs a client command and ends the process. It returns for the node's commands and the bench.
      *
      * <p>It halts the JVM, because an orderly exit searches all jars for a logger, which is half the cost of a short
-     * command. Nothing needs cleanup at that point.
+     * command.
      */
     public static void run(String... typed) {
         if (List.of(typed).equals(CommandTraining.WORDS)) {
@@ -37,6 +37,10 @@ public final class ClientCommands {
             if (failure != null) {
                 System.err.println("tailrace: not all of the output could be written: " + failure.getMessage());
             }
+            if (code.getAsInt() == 1) {
+                NativeLibraries.advice().ifPresent(advice -> System.err.println("tailrace: " + advice));
+            }
+            NativeLibraries.deleteUnpacked();
             Runtime.getRuntime().halt(failure == null ? code.getAsInt() : 1);
         }
     }

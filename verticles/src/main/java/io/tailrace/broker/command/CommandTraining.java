@@ -41,7 +41,10 @@ final class CommandTraining {
                             Path.of(System.getProperty("java.home"), "bin", "java")
                                     .toString(),
                             "-XX:TieredStopAtLevel=1",
-                            "-XX:+UseSerialGC", "-Xms32m", "-Xmx256m", "-XX:ActiveProcessorCount=2",
+                            "-XX:+UseSerialGC",
+                            "-Xms32m",
+                            "-Xmx256m",
+                            "-XX:ActiveProcessorCount=2",
                             "-cp",
                             System.getProperty("java.class.path"),
                             "io.tailrace.broker.Main",

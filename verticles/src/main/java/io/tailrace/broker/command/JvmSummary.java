@@ -29,10 +29,13 @@ final class JvmSummary {
             LOG.warn(
                     "epoll is not available on {}, so the node notices broken connections later: {}",
                     System.getProperty("os.arch"),
-                    Transport.EPOLL == null ? "its jar is missing" : String.valueOf(Transport.EPOLL.unavailabilityCause()));
+                    Transport.EPOLL == null
+                            ? "its jar is missing"
+                            : String.valueOf(Transport.EPOLL.unavailabilityCause()));
         }
         if (Boolean.getBoolean("tailrace.warm-up.skipped")) {
-            LOG.info("there is too little memory to prepare a fast start beside the node; run tailrace warm-up once, with 1.5 GiB free");
+            LOG.info(
+                    "there is too little memory to prepare a fast start beside the node; run tailrace warm-up once, with 1.5 GiB free");
         }
     }
 

@@ -5,6 +5,7 @@ import io.tailrace.protocol.record.Codecs;
 import io.vertx.core.transport.Transport;
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +25,9 @@ public final class NativeLibraries {
 
     private static final List<String> DIRECTORY_PROPERTIES =
             List.of("org.xerial.snappy.tempdir", "ZstdTempFolder", "io.netty.native.workdir");
+
+    /** The volume of the container image. With a read-only root, commands may write nowhere else. */
+    private static final File IMAGE_VOLUME = new File("/var/lib/tailrace");
 
     /** The directory that this class has put into the properties, if any. */
     private static @Nullable File chosen;
@@ -45,6 +49,35 @@ public final class NativeLibraries {
                 use(dir);
                 return;
             }
+        }
+        if (isUsable(IMAGE_VOLUME)) {
+            use(IMAGE_VOLUME);
+        }
+    }
+
+    /** Returns advice for a command that has failed, if no directory can hold the libraries. */
+    static Optional<String> advice() {
+        return chosen != null || isUsable(temporary())
+                ? Optional.empty()
+                : Optional.of("Snappy and zstd cannot load from " + temporary()
+                        + ". If you need them, set TMPDIR to a directory that is writable and not mounted noexec");
+    }
+
+    /** Deletes this process's copy of Snappy from the chosen directory. Snappy does that only at an orderly exit. */
+    static void deleteUnpacked() {
+        File dir = chosen;
+        Path maps = Path.of("/proc/self/maps");
+        if (dir == null || !Files.exists(maps)) {
+            return;
+        }
+        try {
+            for (String line : Files.readAllLines(maps, StandardCharsets.ISO_8859_1)) {
+                if (line.endsWith("-libsnappyjava.so")) {
+                    Files.deleteIfExists(dir.toPath().resolve(line.substring(line.lastIndexOf('/') + 1)));
+                }
+            }
+        } catch (IOException e) {
+            System.err.println("tailrace: cannot delete Snappy's library in " + dir + ": " + e);
         }
     }
 

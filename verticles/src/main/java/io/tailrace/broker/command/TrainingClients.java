@@ -44,7 +44,10 @@ final class TrainingClients {
         ProcessBuilder builder = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC", "-Xms32m", "-Xmx256m", "-XX:ActiveProcessorCount=2",
+                        "-XX:+UseSerialGC",
+                        "-Xms32m",
+                        "-Xmx256m",
+                        "-XX:ActiveProcessorCount=2",
                         "-cp",
                         System.getProperty("java.class.path"),
                         TrainingClients.class.getName(),

@@ -32,7 +32,11 @@ final class ContainerLimitsTest {
     @BeforeEach
     void install() throws IOException {
         String launcher = Files.readString(Golden.REPOSITORY.resolve("bin/tailrace"));
-        write("bin/tailrace", launcher.replace("/sys/fs", home + "/sys/fs").replace("/proc/self", home + "/proc").replace("/proc/meminfo", home + "/proc/meminfo"));
+        write(
+                "bin/tailrace",
+                launcher.replace("/sys/fs", home + "/sys/fs")
+                        .replace("/proc/self", home + "/proc")
+                        .replace("/proc/meminfo", home + "/proc/meminfo"));
         machineHas(128);
         write("bin/java", "#!/bin/sh\necho \"$@\"");
         write("bin/nproc", "#!/bin/sh\necho 96");
@@ -86,7 +90,9 @@ final class ContainerLimitsTest {
         machineHas(gib);
         String flags = flags();
 
-        assertThat(flags).contains("-Xmx" + heapMib + "m -XX:MaxDirectMemorySize=" + buffersMib + "m").doesNotContain("-Xms");
+        assertThat(flags)
+                .contains("-Xmx" + heapMib + "m -XX:MaxDirectMemorySize=" + buffersMib + "m")
+                .doesNotContain("-Xms");
         assertThat(flags.contains("large-heap")).isEqualTo(isLarge);
     }
 
@@ -113,7 +119,8 @@ final class ContainerLimitsTest {
         write("sys/fs/cgroup/memory.max", Long.toString(8L << 30));
         assertThat(flags(variables)).doesNotContain("skipped");
         await().atMost(Duration.ofMinutes(1))
-                .until(() -> Files.exists(cache.resolve("tailrace-25.aot")) && Files.notExists(cache.resolve("tailrace-25.aot.lock")));
+                .until(() -> Files.exists(cache.resolve("tailrace-25.aot"))
+                        && Files.notExists(cache.resolve("tailrace-25.aot.lock")));
         assertThat(cache.resolve("tailrace-archive.log"))
                 .content()
                 .containsSubsequence("-XX:-AOTAdapterCaching", "-Xmx2g", "-Xms144m -Xmx512m");

@@ -36,7 +36,8 @@ final class ScriptVariablesTest {
         Path bin = Files.createDirectories(home.resolve("bin"));
         Files.copy(Golden.REPOSITORY.resolve("bin/tailrace"), bin.resolve("tailrace"));
         Files.setPosixFilePermissions(
-                Files.writeString(bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\" $JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS\n"),
+                Files.writeString(
+                        bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\" $JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS\n"),
                 PosixFilePermissions.fromString("rwx------"));
         Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25\"\n");
         Files.createFile(home.resolve("tailrace.jar"));
@@ -70,7 +71,12 @@ final class ScriptVariablesTest {
     @ParameterizedTest
     @ValueSource(strings = {"TAILRACE_JVM_OPTS", "KAFKA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
     void commandsInAContainerLeaveTheAgentsToTheNode(String variable) throws Exception {
-        String[] agents = {"-javaagent:exporter.jar=7071:a.yml", "-agentlib:jdwp=address=*:5005", "-Dcom.sun.management.jmxremote.port=9999", "-Xlog:gc*:file=gc.log"};
+        String[] agents = {
+            "-javaagent:exporter.jar=7071:a.yml",
+            "-agentlib:jdwp=address=*:5005",
+            "-Dcom.sun.management.jmxremote.port=9999",
+            "-Xlog:gc*:file=gc.log"
+        };
         String flags = String.join(" ", agents) + " -Dkept=$HOME";
         Map<String, String> inImage = Map.of(variable, flags, "TAILRACE_KAFKA_VARIABLES", "true");
 

@@ -26,7 +26,8 @@ final class ArchiveManualTest {
                 .assertSuccess();
 
         try (Stream<Path> files = Files.walk(archive)) {
-            for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+            for (Path page :
+                    files.filter(file -> file.toString().endsWith(".md")).toList()) {
                 assertThat(links(page)).as("%s", page).allMatch(link -> Files.exists(page.resolveSibling(link)));
             }
         }

@@ -27,8 +27,11 @@ final class ShippedJarsIT {
     void eachJarHasItsLicenceInsideOrInTheNotice(String folder) throws IOException {
         List<String> listed = inNotice("\\S+-(?=\\*)");
         for (String name : names(BUILT.resolve(folder))) {
-            if (name.endsWith(".jar") && !name.startsWith("tailrace-") && listed.stream().noneMatch(name::startsWith)) {
-                try (ZipFile jar = new ZipFile(BUILT.resolve(folder).resolve(name).toFile())) {
+            if (name.endsWith(".jar")
+                    && !name.startsWith("tailrace-")
+                    && listed.stream().noneMatch(name::startsWith)) {
+                try (ZipFile jar =
+                        new ZipFile(BUILT.resolve(folder).resolve(name).toFile())) {
                     assertThat(jar.stream().anyMatch(entry -> entry.getName().matches("(META-INF/)?LICENSE[^/]*")))
                             .as("%s has no licence text; add it to NOTICE and packaging/licenses", name)
                             .isTrue();
@@ -45,12 +48,17 @@ final class ShippedJarsIT {
     @ParameterizedTest
     @ValueSource(strings = {"x86_64", "aarch_64"})
     void epollIsShippedFor(String processor) throws IOException {
-        assertThat(names(BUILT.resolve("lib"))).anyMatch(name -> name.matches("netty-transport-native-epoll-.*-linux-" + processor + "\\.jar"));
+        assertThat(names(BUILT.resolve("lib")))
+                .anyMatch(name -> name.matches("netty-transport-native-epoll-.*-linux-" + processor + "\\.jar"));
     }
 
     private static List<String> inNotice(String regex) throws IOException {
         String notice = Files.readString(Golden.REPOSITORY.resolve("NOTICE"));
-        return Pattern.compile(regex).matcher(notice).results().map(MatchResult::group).toList();
+        return Pattern.compile(regex)
+                .matcher(notice)
+                .results()
+                .map(MatchResult::group)
+                .toList();
     }
 
     private static List<String> names(Path folder) throws IOException {

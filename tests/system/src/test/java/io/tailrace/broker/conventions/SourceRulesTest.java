@@ -57,7 +57,7 @@ final class SourceRulesTest {
             Pattern.compile("(Manager|Utils?|Common|Impl|Base|Data|Info|Helper|Misc)\\.java$");
 
     /** The top folders of every Linux system, and those of the image. */
-    private static final String FOLDERS = "bin|data|dev|etc|lib|mnt|opt|proc|run|sbin|sys|tmp|usr|var";
+    private static final String FOLDERS = "bin|bitnami|data|dev|etc|lib|mnt|opt|proc|run|sbin|sys|tmp|usr|var";
 
     /** The first names of HTTP routes, JSON pointers and placeholders. */
     private static final String NOT_FILES =

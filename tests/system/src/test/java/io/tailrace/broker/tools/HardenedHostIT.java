@@ -68,7 +68,10 @@ final class HardenedHostIT {
             assertThat(Files.readString(Path.of("/proc/" + pid + "/maps"))).contains("netty_transport_native_epoll");
         }
         assertThat(outside.resolve("data")).isDirectoryNotContaining("glob:**/.native*");
-        assertThat(outside.resolve("printed")).content().doesNotContain("WARN");
+        assertThat(outside.resolve("printed"))
+                .content()
+                .doesNotContain("WARN")
+                .containsPattern("max heap \\d+ MiB, .* (G1|Serial) collector");
 
         Installation.Result consumed = installation.type(
                 "export XDG_CACHE_HOME=\"$PWD/../cache\" JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=../tmp; unshare -rm sh -c '"
@@ -76,13 +79,24 @@ final class HardenedHostIT {
                         + address + " --from-beginning -n 1; done'",
                 "");
         assertThat(consumed.printed()).contains("in snappy", "in zstd");
+        assertThat(outside.resolve("cache/tailrace")).isDirectoryNotContaining("glob:**.so");
+
+        Installation.Result failed = installation.type(
+                "unset TMPDIR CACHE_DIRECTORY; XDG_CACHE_HOME=/dev/null JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=/dev/null"
+                        + " bin/tailrace consume zstd --end -s " + address,
+                "");
+        assertThat(failed.code()).isOne();
+        assertThat(failed.printed()).contains("set TMPDIR");
     }
 
     @Test
     void aCodecThatCannotLoadIsNeverTheFaultOfTheRecord() throws Exception {
         start("mount -t tmpfs -o ro tmpfs ../tmp && mount -t tmpfs -o noexec tmpfs ../data");
 
-        assertThat(outside.resolve("printed")).content().containsPattern("WARN.*snappy, zstd.*\\.\\./tmp");
+        assertThat(outside.resolve("printed"))
+                .content()
+                .containsPattern("WARN.*snappy, zstd.*\\.\\./tmp")
+                .containsPattern("WARN.*epoll is not available");
         send("lz4", "lz4");
         for (String codec : List.of("snappy", "zstd")) {
             assertThatThrownBy(() -> send(codec, codec))

@@ -29,7 +29,8 @@ class HealthResourceTest {
     void aReplicaWithoutALeaderDoesNotCount() {
         PartitionImage behind = partition(0, List.of(1, 2, 3), List.of(1), List.of());
         assertThat(HealthResource.outOfSync(withPartitions(behind), 2)).isOne();
-        assertThat(HealthResource.outOfSync(withPartitions(behind.withLeader(PartitionImage.NO_LEADER)), 2)).isZero();
+        assertThat(HealthResource.outOfSync(withPartitions(behind.withLeader(PartitionImage.NO_LEADER)), 2))
+                .isZero();
     }
 
     private static PartitionImage partition(int index, List<Integer> replicas, List<Integer> isr, List<Integer> added) {
