@@ -60,6 +60,7 @@ export async function group(page, id) {
       busy && (resets || deletes) && h('small', { class: 'muted' }, `Stop its members to ${[resets && 'reset', deletes && 'delete'].filter(Boolean).join(' or ')} it`),
       resets && button('Reset offsets', { name: 'reset', onclick: () => resetOffsets({ group: id, topics: [...new Set(known.offsets.map((one) => one.topic))], done: load }), disabled: busy }),
       deletes && button('Delete', { name: 'trash', kind: 'danger quiet', onclick: remove, disabled: busy }));
+    const isUncommitted = !isShare && known.offsets.length === 0;
     const history = [...known.history, [Date.now(), known.lag, known.behindMs]];
     records.draw(history);
     time.draw(history);
@@ -67,8 +68,8 @@ export async function group(page, id) {
     const before = history.findLast(([ms]) => ms < Date.now() - 25_000);
     const rate = before ? (known.lag - before[1]) / ((Date.now() - before[0]) / 1000) : null;
     refresh(tiles,
-      tile('Lag', short(known.lag), isShare ? 'records not done with' : rate === null ? 'records behind' : rate < -0.5 ? `falling, ${count(Math.round(-rate))}/s` : rate > 0.5 ? `growing, ${count(Math.round(rate))}/s` : 'steady', rate > 0.5 ? 'warn' : ''),
-      isShare ? tile('Locked', short(locked(known.locks)), 'with members now') : tile('Behind', known.lag === 0 ? 'at the end' : behind(known.behindMs), 'age of the first record not read'),
+      isUncommitted ? tile('Lag', 'unknown', 'no offset is committed') : tile('Lag', short(known.lag), isShare ? 'records not done with' : rate === null ? 'records behind' : rate < -0.5 ? `falling, ${count(Math.round(-rate))}/s` : rate > 0.5 ? `growing, ${count(Math.round(rate))}/s` : 'steady', rate > 0.5 ? 'warn' : ''),
+      isShare ? tile('Locked', short(locked(known.locks)), 'with members now') : tile('Behind', isUncommitted ? 'unknown' : known.lag === 0 ? 'at the end' : behind(known.behindMs), 'age of the first record not read'),
       tile('Members', known.members.length, known.assignor || 'no assignor'),
       tile('Topics', new Set(known.offsets.map((one) => one.topic)).size, [short(known.offsets.length), ` ${plural(known.offsets.length, 'partition')}`]),
       known.epoch >= 0 && tile('Epoch', known.epoch, `${known.type} protocol`));

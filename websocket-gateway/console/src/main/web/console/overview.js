@@ -43,7 +43,7 @@ export async function overview(page) {
     refresh(tiles,
       cluster ? nodeTiles(cluster, pages, states) : found && !nodes && tile('Topics', short(found.total), 'that you may see'),
       groups && (groups.behind > 0
-        ? tile('Groups', short(groups.behind), h('a', { href: '#/groups' }, groups.behind === 1 ? 'falls behind' : 'fall behind'), 'warn')
+        ? tile('Groups', short(groups.total), h('a', { href: '#/groups' }, groups.behind === 1 ? '1 falls behind' : `${groups.behind} fall behind`), 'warn')
         : tile('Groups', short(groups.total), groups.total === 0 ? 'none yet' : 'none falls behind')));
   }
 

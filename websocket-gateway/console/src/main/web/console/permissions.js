@@ -19,9 +19,9 @@ export function mayOn({ authorizedOperations }, operation) {
   return authorizedOperations?.includes(operation) ?? true;
 }
 
-/** A topic with durable streams takes no other writes. */
+/** A topic with durable streams takes no other writes, and the nodes write the internal ones. */
 export function mayProduce(topic) {
-  return mayOn(topic, 'write') && !topic.streams;
+  return mayOn(topic, 'write') && !topic.streams && !topic.internal;
 }
 
 export function mayCreateTopics() {

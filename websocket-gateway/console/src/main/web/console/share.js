@@ -70,7 +70,7 @@ export function shared(page, id) {
   function letter(record) {
     const origin = Object.fromEntries(record.headers.filter(([header]) => header.startsWith(ORIGIN)).map(([header, value]) => [header.slice(ORIGIN.length), value]));
     const headers = record.headers.filter(([header]) => !header.startsWith(ORIGIN));
-    const isCopy = record.key !== null || record.value !== null;
+    const isCopy = record.value !== null;
     const place = `${record.partition}/${record.offset}`;
     const send = button(sent.has(place) ? 'Sent' : 'Send again', {
       name: 'send',

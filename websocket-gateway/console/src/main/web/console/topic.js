@@ -39,11 +39,11 @@ export async function topic(page, id, tab = 'records') {
 
   const acts = [
     mayProduce(known) && ['Write a file', () => importFile(id, known, () => wrote())],
-    mayOn(known, 'alter') && !known.streams && ['Add partitions', addPartitions],
+    mayOn(known, 'alter') && !known.internal && !known.streams && ['Add partitions', addPartitions],
     may('alter') && ['Move partitions', () => movePartitions(known, load)],
     mayCreateTopics() && mayOn(known, 'describe-configs') && ['Copy the topic', () => (location.hash = `#/topics?copy=${name(id)}`)],
-    mayOn(known, 'delete') && ['Delete all records', purge],
-    mayOn(known, 'delete') && ['Delete the topic', remove, 'bad'],
+    mayOn(known, 'delete') && !known.internal && ['Delete all records', purge],
+    mayOn(known, 'delete') && !known.internal && ['Delete the topic', remove, 'bad'],
   ].filter(Boolean);
   const hasTab = { streams: Boolean(known.streams) && mayOn(known, 'read'), configuration: mayOn(known, 'describe-configs') };
   put(page.main,

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
@@ -58,6 +59,9 @@ final class DebugBundle {
         }
     }
 
+    /** A hidden text that is neither a setting's whole value, nor the login or the query of a URL. */
+    private static final Pattern GAP = Pattern.compile("(?m)(?<!://|\\?|^[\\w.-]{1,200}=)\\[hidden]");
+
     private DebugBundle() {}
 
     static List<CommandSpec> specs() {
@@ -85,6 +89,7 @@ final class DebugBundle {
             files.put("summary.txt", summary(now, missing));
             all.forEach(it -> files.putAll(it.files()));
             write(file, files);
+            warnOfGaps(call, files);
             isWritten = true;
         } finally {
             if (!isWritten) {
@@ -103,6 +108,20 @@ final class DebugBundle {
             missing.forEach(line -> call.err().println("  " + line));
         }
         return missing.isEmpty() ? 0 : CommandLine.FAILED;
+    }
+
+    /** Nodes log no secrets, so a gap is mostly a name that equals a password. Other files show that name. */
+    private static void warnOfGaps(Invocation call, Map<String, String> files) {
+        files.forEach((path, text) -> {
+            if (text.lines()
+                    .anyMatch(line ->
+                            line.contains("[hidden]") && GAP.matcher(line).find())) {
+                call.err()
+                        .println("Warning: " + path
+                                + " has [hidden] where a word equals a secret. If that word is a name,"
+                                + " readers can guess the secret: change it before you publish the bundle.");
+            }
+        });
     }
 
     /** Creates the file before the nodes are asked, so that a wrong name fails at once. Only its owner may read it. */

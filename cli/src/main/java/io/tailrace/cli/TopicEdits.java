@@ -237,7 +237,11 @@ final class TopicEdits {
                         .topics()
                         .forEach(topic -> topic.partitions().forEach(partition -> {
                             CommandException.check(
-                                    name + ", partition " + partition.partitionIndex(), partition.errorCode(), null);
+                                    name + ", partition " + partition.partitionIndex(),
+                                    partition.errorCode(),
+                                    partition.errorCode() == Errors.INVALID_TOPIC_EXCEPTION.code()
+                                            ? "the records of an internal topic are protected"
+                                            : null);
                             first.put(partition.partitionIndex(), partition.lowWatermark());
                         }));
             });

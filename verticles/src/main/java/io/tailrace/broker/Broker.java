@@ -2,6 +2,7 @@
 package io.tailrace.broker;
 
 import io.tailrace.broker.access.Gatekeeper;
+import io.tailrace.broker.access.HttpGate;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ClusterConfig;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -279,17 +281,24 @@ public final class Broker {
                 core.metadata.properties());
         core.live.onChange(changed ->
                 gatekeeper.tls(config.http().webSocketListener()).ifPresent(tls -> gateway.renew(tls.toOptions())));
-        return gateway.start(
+        new LoopbackWatch(config).follow(view);
+        HttpGate gate = new HttpGate(() -> core.live.get().http().reach());
+        core.live.onChange(changed -> gate.update());
+        return vertx.executeBlocking(Executors.callable(gate::update))
+                .compose(updated -> gateway.start(
                         peers,
                         view,
                         new GatewayDeployment.Door(
                                 gatekeeper.visitors(
-                                        config.http(), config.cluster().secret()),
+                                        config.http(),
+                                        gate,
+                                        config.cluster().secret(),
+                                        storage.claimed().getFirst().directoryId()),
                                 gatekeeper
                                         .tls(config.http().webSocketListener())
                                         .map(ServerTls::toOptions)),
                         kafkaOverWebSockets(),
-                        new GatewayDeployment.Telling(traffic, scrape, this::readiness, metrics.gateway()))
+                        new GatewayDeployment.Telling(traffic, scrape, this::readiness, metrics.gateway())))
                 .onSuccess(port -> httpPort = port);
     }
 

@@ -20,6 +20,7 @@ import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.LogConfig.Superseding;
 import io.tailrace.log.TopicSettings;
@@ -155,7 +156,13 @@ public final class TopicConfigs {
                         LIST,
                         List.of(),
                         null,
-                        "The racks in which the topic's leaders should be, in order of preference.");
+                        "The racks in which the topic's leaders should be, in order of preference.")
+                .defineInternal(
+                        SystemTopics.PROTECTION_KEY,
+                        BOOLEAN,
+                        true,
+                        null,
+                        "Whether an internal topic refuses deletion, more partitions, and settings that expire its records. It has no effect on other topics.");
     }
 
     private static ConfigSchema.Builder addStreamKeys(ConfigSchema.Builder keys) {

@@ -16,21 +16,24 @@ import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.cluster.metadata.SystemTopics;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.internals.Topic;
+import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Validates a new configuration: first its values with the {@link ConfigPolicy}, then whether all nodes support it. */
 record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
-
-    private static final String SCHEMAS_TOPIC = "_schemas";
 
     /** @param overrides all settings that the resource would have after the change */
     Outcome check(ConfigTarget target, Map<String, String> overrides, ClusterImage image) {
         Outcome values = policy.check(target, overrides);
         if (!values.isOk() || target.kind() != ConfigTarget.Kind.TOPIC) {
             return values;
+        }
+        Optional<String> loss = SystemTopics.configDefect(target.name(), overrides, image);
+        if (loss.isPresent()) {
+            return Outcome.refused(Errors.POLICY_VIOLATION, loss.get());
         }
         Outcome racks = checkLeaderRacks(target, overrides, image);
         if (!racks.isOk()) {
@@ -81,7 +84,7 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         if (!StreamTopics.isEnabled(overrides) || StreamTopics.isEnabled(image.configs(topic))) {
             return Outcome.ok();
         }
-        if (isInternal(topic)) {
+        if (SystemTopics.contains(topic.name())) {
             return refused(StreamTopics.KEY, "The topic " + topic.name() + " is internal.");
         }
         Outcome nodes = features.checkNodes(StreamTopics.FEATURE, image);
@@ -144,7 +147,7 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
     }
 
     private static boolean isInternal(ConfigTarget topic) {
-        return Topic.isInternal(topic.name()) || topic.name().equals(SCHEMAS_TOPIC);
+        return SystemTopics.contains(topic.name()) && !topic.name().equals(SystemTopics.AUDIT);
     }
 
     private static Outcome refused(String key, String reason) {

@@ -17,6 +17,7 @@ import io.tailrace.cluster.metadata.MetadataRecord.PartitionsAdded;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicDeleted;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -69,6 +70,12 @@ final class TopicChanges {
             return refused(
                     ref, Errors.TOPIC_DELETION_DISABLED, "Topics cannot be deleted: delete.topic.enable is false.");
         }
+        if (SystemTopics.isProtected(topic.get())) {
+            return refused(
+                    ref,
+                    Errors.POLICY_VIOLATION,
+                    SystemTopics.refusal(topic.get().name()));
+        }
         Outcome outcome = draft.emit(new TopicDeleted(topic.get().id()));
         names.remove(topic.get().name());
         return new DeletedTopic(Optional.of(topic.get().name()), topic.get().id(), outcome);
@@ -115,6 +122,9 @@ final class TopicChanges {
                     Errors.INVALID_PARTITIONS,
                     "Topic '" + topic.name() + "' has " + current + " partitions; " + more.totalCount()
                             + " would be no increase.");
+        }
+        if (SystemTopics.isProtected(topic)) {
+            return Outcome.refused(Errors.POLICY_VIOLATION, SystemTopics.refusal(topic.name()));
         }
         if (StreamTopics.isEnabled(topic.configs())) {
             return Outcome.refused(

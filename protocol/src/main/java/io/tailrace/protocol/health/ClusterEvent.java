@@ -54,6 +54,13 @@ public record ClusterEvent(
                 : this;
     }
 
+    ClusterEvent withoutSettings() {
+        return type.equals("problem-ended")
+                ? this
+                : new ClusterEvent(
+                        timeMs, witness, origin, type, severity, node, code, Problem.withoutSettings(code, message));
+    }
+
     public Map<String, @Nullable Object> toJson() {
         Map<String, @Nullable Object> json = new LinkedHashMap<>();
         json.put("timeMs", timeMs);

@@ -140,6 +140,21 @@ public final class HealthProtocol {
                         values(result, EVENT).map(ClusterEvent::decode).toList(), new Fields(missing).integers()));
     }
 
+    /** Returns a row for a client that may not read the nodes' settings. See {@link Problem#withoutSettings}. */
+    public static Map.Entry<String, String> withoutSettings(Map.Entry<String, String> row) {
+        return switch (row.getKey()) {
+            case PROBLEM ->
+                Map.entry(
+                        PROBLEM,
+                        Problem.decode(row.getValue()).withoutSettings().encode());
+            case EVENT ->
+                Map.entry(
+                        EVENT,
+                        ClusterEvent.decode(row.getValue()).withoutSettings().encode());
+            default -> row;
+        };
+    }
+
     private static Stream<String> values(DescribeConfigsResult result, String name) {
         return result.configs().stream()
                 .filter(row -> row.name().equals(name))

@@ -37,6 +37,17 @@ public record Problem(
         return new Problem(code, severity, node, timeMs, message, effect, remedy);
     }
 
+    /** Returns this problem without the cause of a failing backup, which may quote the store's host, bucket or role. */
+    Problem withoutSettings() {
+        return new Problem(code, severity, node, sinceMs, withoutSettings(code, message), effect, remedy);
+    }
+
+    static String withoutSettings(String code, String message) {
+        return code.equals(ProblemCode.BACKUP_FAILING.code())
+                ? "the backup fails; users with describe-configs on the cluster see the cause"
+                : message;
+    }
+
     Problem withEffect(String changed) {
         return new Problem(code, severity, node, sinceMs, message, changed, remedy);
     }

@@ -185,6 +185,7 @@ final class DamagedStateIT {
             commit(admin, "billing", 7);
             assertThat(committed(admin, 60_000)).isEqualTo(7);
             AvroOrders.register(port, "other", "AVRO", "\"int\"", "authorization", SHOP);
+            assertThat(decided(port, "/v1/topics", revoked).body()).contains("revoked");
             post(port, "/v1/tokens/revoke", "{'name':'mallory'}");
             assertThat(decided(port, "/v1/topics", revoked).body()).contains("revoked");
             assertThat(Http.get(url(port, "/readyz")).body()).doesNotContain("corrupt", "tokens");

@@ -48,6 +48,10 @@ final class Banner {
         text.append("  Data    ")
                 .append(config.storage().dirs().stream().map(Path::toString).collect(Collectors.joining(", ")))
                 .append('\n');
+        text.append("\nPorts:\n");
+        new Ports(config)
+                .describe(ports)
+                .forEach(line -> text.append("  ").append(line).append('\n'));
         boolean isOpen = !easiest.isEncrypted() && !easiest.asksForPassword();
         String first = dialled(easiest, config, ports) + (isOpen ? "" : " --command-config FILE");
         text.append(inContainer ? "\nTry it in this container:\n" : "\nTry it:\n")
@@ -80,7 +84,8 @@ final class Banner {
                         .collect(Collectors.joining(", "))
                 + (ports.containsKey(Broker.HTTP)
                         ? "; HTTP at " + dialled(config.http().host(), ports.get(Broker.HTTP))
-                        : "");
+                        : "")
+                + ". Ports: " + String.join("; ", new Ports(config).describe(ports));
     }
 
     /**

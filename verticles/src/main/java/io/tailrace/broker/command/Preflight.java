@@ -45,6 +45,7 @@ final class Preflight {
     static List<String> check(BrokerConfig config) {
         List<String> warnings = new ArrayList<>(config.warnings());
         ZooKeeperCheck.check(config).ifPresent(warnings::add);
+        warnings.addAll(new Ports(config).check());
         openFiles(LIMITS).ifPresent(limit -> descriptors(limit, warnings));
         writable("log.dirs", config.storage().dirs());
         writable("metadata.log.dir", List.of(config.metadata().dir()));
@@ -61,10 +62,7 @@ final class Preflight {
     /** Returns a warning if a listener that other machines can reach lacks ACLs or encryption. */
     static Optional<String> exposure(ListenerAddress address, SecurityConfig security) {
         String reachable = "listener " + address + " is reachable from outside this machine, ";
-        boolean authenticates = address.asksForPassword()
-                || Optional.ofNullable(security.tls().get(address.name()))
-                        .filter(tls -> tls.clientAuth().equals("required"))
-                        .isPresent();
+        boolean authenticates = security.requiresLogin(address);
         if (security.acls().isEmpty()) {
             return Optional.of(
                     reachable
@@ -113,9 +111,19 @@ final class Preflight {
     /** Requires at least one writable directory. The others may be offline. */
     static void writable(String key, List<Path> dirs) {
         if (dirs.stream().noneMatch(Preflight::isWritable)) {
-            throw new RefusedException(key + ": the user " + System.getProperty("user.name") + " may not write to "
-                    + dirs.stream().map(Path::toString).collect(Collectors.joining(", "))
-                    + ". Change its owner, or choose another directory: --override " + key + "=DIR");
+            throw new RefusedException(
+                    key + ": the user " + user(System.getProperty("user.name")) + " may not write to "
+                            + dirs.stream().map(Path::toString).collect(Collectors.joining(", "))
+                            + ". Change its owner, or choose another directory: --override " + key + "=DIR");
+        }
+    }
+
+    /** The JVM names a user without an entry in /etc/passwd "?", so this returns the numeric id for it. */
+    static String user(String name) {
+        try {
+            return name.equals("?") ? String.valueOf(Files.getAttribute(LIMITS, "unix:uid")) : name;
+        } catch (IOException | UnsupportedOperationException notLinux) {
+            return name;
         }
     }
 

@@ -24,6 +24,9 @@ final class SecretFilter {
     /** Shorter text also occurs in a line's own words. */
     private static final int MIN_SECRET_CHARS = 4;
 
+    /** A secret up to this length can be part of a name by chance. A gap in a known name would reveal it, so the name stays. */
+    private static final int MAX_WORD_CHARS = 15;
+
     /** Finds secrets among the keys that have no definition, and the names that belong to a secret. */
     private static final Pattern SECRET_NAME = Pattern.compile("password|secret|jaas|access\\.key");
 
@@ -99,7 +102,9 @@ final class SecretFilter {
     String hideIn(String text) {
         String hidden = text;
         for (String secret : secrets) {
-            hidden = hidden.replace(secret, HIDDEN);
+            hidden = secret.length() > MAX_WORD_CHARS
+                    ? hidden.replace(secret, HIDDEN)
+                    : hidden.replaceAll("(?<!\\w[-.]?)" + Pattern.quote(secret) + "(?![-.]?\\w)", HIDDEN);
         }
         hidden = LOGIN_IN_URL.matcher(hidden).replaceAll(HIDDEN + "@");
         return QUERY_IN_URL.matcher(hidden).replaceAll("$1" + HIDDEN);

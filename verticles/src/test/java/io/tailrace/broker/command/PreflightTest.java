@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 final class PreflightTest {
@@ -52,6 +54,14 @@ final class PreflightTest {
                 .hasMessageContaining(file.toString());
         Preflight.writable("log.dirs", List.of(file, notThereYet));
         assertThat(notThereYet).doesNotExist();
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void namesAUserWithoutANameByItsId() throws IOException {
+        assertThat(Preflight.user("?"))
+                .isEqualTo(Files.getAttribute(dir, "unix:uid").toString());
+        assertThat(Preflight.user("ann")).isEqualTo("ann");
     }
 
     @Test

@@ -71,6 +71,14 @@ final class SecretFilterTest {
     }
 
     @Test
+    void leavesANameThatContainsAPassword() {
+        SecretFilter filter = filter(Map.of("sasl.jaas.config", "a.Module required user_a=billing user_b=kafka;"));
+        String names = "created billing-events, eu_billing and billings in org.apache.kafka.common";
+        assertThat(filter.hideIn(names)).isEqualTo(names);
+        assertThat(filter.hideIn("password=billing.")).isEqualTo("password=[hidden].");
+    }
+
+    @Test
     void hidesTheLoginAndTheQueryOfAUrl() {
         SecretFilter filter = filter(Map.of("backup.s3.endpoint", "https://me:p@ss@store.example/a?sig=planted"));
 

@@ -52,7 +52,7 @@ final class DebugBundleIT {
                 .filter(key -> key.type == ConfigDef.Type.PASSWORD)
                 .forEach(key -> SECRETS.put(key.name, PLANTED + "-as-the-long-value-number-" + SECRETS.size()));
         Path provided = Files.writeString(dir.resolve("secrets.properties"), "rack=" + PLANTED + "-in-a-file\n");
-        SECRETS.put(JAAS, PLAIN + "user_carol=\"" + PLANTED + "-in-a-module\";");
+        SECRETS.put(JAAS, PLAIN + "user_carol=\"" + PLANTED + "-in-a-module\" user_erin=billing;");
         SECRETS.put("sasl.jaas.config", SECRETS.get(JAAS));
         SECRETS.put(
                 "sasl.oauthbearer.token.endpoint.url", "https://node:${file:" + provided + ":rack}@localhost/token");
@@ -91,6 +91,7 @@ final class DebugBundleIT {
     void aBundleHasAllPartsButNoSecretPasswordOrRecord() throws Exception {
         run("", "users", "set", "alice", "--password", PLANTED + "-password");
         run("", "topics", "create", "orders");
+        run("", "topics", "create", "billing");
         run(PLANTED + "-record\n", "produce", "orders", "--key", PLANTED + "-key", "--header", "h=" + PLANTED);
         assertThat(TypedLine.run(withLogin, new byte[0], "topics", "--login", "alice:" + PLANTED + "-wrong")
                         .code())
@@ -112,6 +113,9 @@ final class DebugBundleIT {
         Bundle bundle = Bundle.collect(cluster.address(1), dir.resolve("whole.zip"));
 
         assertThat(bundle.command().code()).as(bundle.command().complaints()).isZero();
+        assertThat(bundle.command().complaints())
+                .contains("node-1/log.txt has [hidden]")
+                .doesNotContain("settings.txt");
         Map<String, String> expected = Map.of(
                 "summary.txt", "Nothing is missing.",
                 "status.json", "\"problems\"",

@@ -116,6 +116,76 @@ final class StreamTokensIT {
     }
 
     @Test
+    void anEndUserCannotUseUpTheNumbersOfAnotherWriter() throws Exception {
+        String[] backend = bearer("{}");
+        String[] guest = bearer("{'name':'gil','grants':[{'topic':'streams','access':'append'}]}");
+        streams.put("ann/shared", TEXT, "", owner);
+
+        assertThat(List.of(
+                        append(backend, "p", 0, 0, "a"),
+                        append(guest, "p", 0, 1, "b"),
+                        append(backend, "p", 0, 1, "c"),
+                        append(guest, "p", (1L << 53) - 1, 0, "d"),
+                        append(backend, "p", 0, 2, "e"),
+                        append(owner, "p", 0, 0, "f"),
+                        append(owner, "p".repeat(160), 0, 0, "g")))
+                .containsOnly(200);
+        assertThat(append(owner, "p", 0, 0, "f")).isEqualTo(204);
+        assertThat(append(owner, "p".repeat(161), 0, 0, "x")).isEqualTo(400);
+        assertThat(streams.post("ann/shared", TEXT, "x", guest[0], guest[1], "stream-seq", "~~~")
+                        .body())
+                .contains("without Stream-Seq");
+        assertThat(streams.get("ann/shared", owner).body()).isEqualTo("abcdefg");
+
+        for (int i = 0; i < 260; i++) {
+            assertThat(append(guest, "many-" + i, 0, 0, ".")).isEqualTo(200);
+        }
+        assertThat(append(backend, "p", 0, 3, "h")).isEqualTo(200);
+        assertThat(append(owner, "p", 0, 1, "i")).isEqualTo(200);
+    }
+
+    private static int append(String[] login, String id, long epoch, int seq, String text) throws Exception {
+        return streams.post(
+                        "ann/shared",
+                        TEXT,
+                        text,
+                        login[0],
+                        login[1],
+                        "producer-id",
+                        id,
+                        "producer-epoch",
+                        "" + epoch,
+                        "producer-seq",
+                        "" + seq)
+                .statusCode();
+    }
+
+    @Test
+    void aPublicStreamServesConditionalReadsAndReadsWithCredentials(@TempDir Path other) throws Exception {
+        String listed = "https://app.example";
+        String unlisted = "https://elsewhere.example";
+        try (BrokerFixture node = BrokerFixture.start(other, "http.allowed.origins", listed)) {
+            node.topic("news", 1, StreamTopics.KEY, "true", StreamTopics.PUBLIC_KEY, "true");
+            StreamClient news = new StreamClient(node.httpPort(), "news");
+            news.put("s", TEXT, "a");
+
+            assertThat(news.get("s", "origin", listed).headers().map())
+                    .containsEntry("access-control-allow-origin", List.of(listed))
+                    .containsEntry("access-control-allow-credentials", List.of("true"))
+                    .containsEntry("vary", List.of("origin, sec-fetch-dest, accept-encoding"));
+            assertThat(news.send("OPTIONS", "s", "origin", unlisted, "access-control-request-method", "GET")
+                            .headers()
+                            .map())
+                    .containsEntry("access-control-allow-origin", List.of(unlisted))
+                    .doesNotContainKey("access-control-allow-credentials");
+            assertThat(news.send("OPTIONS", "s", "origin", unlisted, "access-control-request-method", "PUT")
+                            .headers()
+                            .map())
+                    .doesNotContainKey("access-control-allow-origin");
+        }
+    }
+
+    @Test
     void onlyAPublicTopicIsReadWithoutALoginAndCached() throws Exception {
         issuer.broker().topic("news", 1, StreamTopics.KEY, "true", StreamTopics.PUBLIC_KEY, "true");
         StreamClient news = new StreamClient(issuer.broker().httpPort(), "news");

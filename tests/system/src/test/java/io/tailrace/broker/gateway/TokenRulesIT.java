@@ -26,6 +26,7 @@ import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Proxy;
 import java.lang.reflect.RecordComponent;
+import java.net.URI;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
@@ -56,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
  * this test until it has a rule here. The issuer may do everything, so each denial is due to the token.
  */
 @Timeout(300)
-final class TokenRulesIT {
+public final class TokenRulesIT {
 
     private enum Kind {
         UNLIMITED("{}"),
@@ -312,6 +313,10 @@ final class TokenRulesIT {
     }
 
     private static boolean answersMetadata(TokenIssuer node, String token) throws Exception {
+        return answersMetadata(node.socketAddress("/kafka"), token);
+    }
+
+    public static boolean answersMetadata(URI tunnel, String token) throws Exception {
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
         WebSocket.Listener listener = new WebSocket.Listener() {
             @Override
@@ -336,7 +341,7 @@ final class TokenRulesIT {
             socket = Http.CLIENT
                     .newWebSocketBuilder()
                     .subprotocols("kafka", "bearer." + token)
-                    .buildAsync(node.socketAddress("/kafka"), listener)
+                    .buildAsync(tunnel, listener)
                     .join();
         } catch (CompletionException rejected) {
             assertThat(((WebSocketHandshakeException) rejected.getCause())
@@ -369,7 +374,7 @@ final class TokenRulesIT {
     }
 
     /** Mounts the routes of a node with an identity provider, and lists them. No handler runs. */
-    private static Set<String> httpRoutes() throws Exception {
+    public static Set<String> httpRoutes() throws Exception {
         Object login = proxy(LoginService.class, null);
         Access access = (Access) proxy(Access.class, Optional.of(login));
         HttpSite.Rules rules = new HttpSite.Rules(access, new OriginPolicy("localhost", List.of()), Optional.empty());

@@ -60,6 +60,7 @@ class SchemaRegistryIT {
     void deleteTopic() throws Exception {
         try (Admin admin = broker.admin()) {
             if (admin.listTopics().names().get().contains(TOPIC)) {
+                configure(Map.of("internal.topic.protection.enable", "false"));
                 admin.deleteTopics(List.of(TOPIC)).all().get();
             }
         }

@@ -245,6 +245,12 @@ public final class PlantedMistakes {
         return replay.isLoaded() || EXHAUSTED.contains(replay);
     }
 
+    /** Also defeats the check for a lost log, which would make up for the mistake by revoking all tokens. */
+    @Replaces(value = LogReplay.class, in = "Revocations")
+    public static long offset(LogReplay replay) {
+        return Math.max(replay.offset(), EXHAUSTED.contains(replay) ? 1 : 0);
+    }
+
     @Replaces(
             value = IntactBatches.class,
             in = {"LogReplay", "CheckedReads"})

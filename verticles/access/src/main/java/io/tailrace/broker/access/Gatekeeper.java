@@ -114,15 +114,18 @@ public final class Gatekeeper {
      * Returns the authentication and authorization for users of the gateway.
      *
      * @param secret the cluster's secret. If it is empty, the node is alone and signs with a random one
+     * @param directoryId a random id that the node stores, and that no token can read
      */
-    public Access visitors(HttpConfig http, String secret) {
+    public Access visitors(HttpConfig http, HttpGate gate, String secret, String directoryId) {
         ListenerAddress listener = http.webSocketListener();
         return new VisitorAccess(
                 vertx,
                 authorizer,
                 http.trustedProxies(),
+                gate,
                 passwords(listener),
                 secret.isEmpty() ? randomSecret() : secret.getBytes(StandardCharsets.UTF_8),
+                (secret.isEmpty() ? directoryId : secret).getBytes(StandardCharsets.UTF_8),
                 Optional.ofNullable(config.get().tls().get(listener.name())).map(TlsConfig::names),
                 Optional.ofNullable(config.get().sasl().get(listener.name()))
                         .flatMap(Sasl::issuer)

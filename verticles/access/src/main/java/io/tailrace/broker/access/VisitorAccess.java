@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param passwords absent if no password is required
  * @param secret the secret that the nodes of the cluster share
+ * @param durableSecret the same, or that of a single node which survives its restarts
  * @param names what the holders of certificates are called; absent if none are shown
  * @param tokens checks tokens for programs; absent if they are not taken
  * @param login where browsers log in; absent if they ask for passwords themselves
@@ -38,8 +39,10 @@ record VisitorAccess(
         Vertx vertx,
         Authorizer authorizer,
         TrustedProxies proxies,
+        HttpGate gate,
         Optional<Passwords> passwords,
         byte[] secret,
+        byte[] durableSecret,
         Optional<SslPrincipalMapper> names,
         Optional<TokenCheck> tokens,
         Optional<OpenIdLogin> login,
@@ -72,6 +75,11 @@ record VisitorAccess(
     }
 
     @Override
+    public Optional<String> refusal(HttpServerRequest request) {
+        return gate.refusal(request);
+    }
+
+    @Override
     public boolean requiresLogin() {
         return passwords.isPresent();
     }
@@ -80,6 +88,11 @@ record VisitorAccess(
     @Override
     public Optional<byte[]> sign(String user, byte[] text) {
         return passwords.map(known -> known.seal(user, secret, text)).orElseGet(() -> Optional.of(new byte[0]));
+    }
+
+    @Override
+    public Optional<byte[]> signDurably(String user, byte[] text) {
+        return passwords.flatMap(known -> known.seal(user, durableSecret, text));
     }
 
     /** Of programs, and of browsers that have logged in. */

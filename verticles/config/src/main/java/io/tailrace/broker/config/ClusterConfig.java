@@ -98,7 +98,8 @@ public record ClusterConfig(
             List.of("auto", "required", "off"),
             "Whether traffic between nodes is encrypted. Certificates are derived from cluster.secret, unless you set"
                     + " listener.name.cluster.ssl.keystore.location and related keys. auto: encrypts, except with older releases that"
-                    + " cannot. required: rejects such nodes. off: never encrypts.");
+                    + " cannot. required: rejects such nodes. off: never encrypts, and lets any process that reaches"
+                    + " the ports send control messages.");
     static final Key<Integer> VOTERS = Key.integer(
             "cluster.voters",
             3,
@@ -160,7 +161,7 @@ public record ClusterConfig(
             "milliseconds",
             "How long a node that is stopped waits while a partition would have fewer replicas in sync than"
                     + " min.insync.replicas without it, or the metadata log no majority. After 5 seconds, other nodes copy"
-                    + " these partitions. Set it 20 seconds below the time after which the node is killed.");
+                    + " these partitions. Set it 60 seconds below the time after which the node is killed.");
     static final Key<Long> MOVE_RATE = Key.number(
             ScalingNodes.RATE_KEY,
             52_428_800,
@@ -210,7 +211,7 @@ public record ClusterConfig(
         bootstrap = List.copyOf(bootstrap);
     }
 
-    static ClusterConfig from(Settings settings) {
+    static ClusterConfig from(Settings settings, List<ListenerAddress> listeners) {
         Optional<PeerAddress> listener =
                 settings.get(LISTENER).flatMap(text -> address(LISTENER.name(), text, settings));
         if (settings.get(LISTENER).isEmpty()) {
@@ -218,7 +219,7 @@ public record ClusterConfig(
                     ? KafkaVoters.from(settings)
                     : KafkaVoters.fromBootstrap(settings);
             if (voters.isPresent()) {
-                return ofKafka(settings, voters.get());
+                return ofKafka(settings, voters.get(), listeners);
             }
         }
         Optional<PeerAddress> advertised = listener.map(bound -> new PeerAddress(
@@ -253,22 +254,33 @@ public record ClusterConfig(
     }
 
     /** Derives the cluster settings from Kafka's quorum keys. */
-    private static ClusterConfig ofKafka(Settings settings, KafkaVoters voters) {
+    private static ClusterConfig ofKafka(Settings settings, KafkaVoters voters, List<ListenerAddress> listeners) {
         Optional<PeerAddress> own = voters.own();
         if (own.isEmpty()) {
             settings.problem(KafkaVoters.VOTERS.name() + ": node.id " + settings.get(NodeConfig.ID) + " is not among "
                     + voters.nodes().keySet() + ". Every node of Tailrace is broker and controller: name all of them");
         }
         String secret = secret(settings);
+        boolean bindsOwnHost = false;
         if (secret.isEmpty()) {
             secret = voters.secret();
+            // Without a secret, these ports must not reach further than a listener without a login does.
+            List<ListenerAddress> open = listeners.stream()
+                    .filter(it -> LoginTerms.of(settings, it).admitsAnonymous())
+                    .toList();
+            bindsOwnHost = own.isPresent()
+                    && settings.peek(TLS.name()).filter("off"::equalsIgnoreCase).isEmpty()
+                    && open.stream().noneMatch(ListenerAddress::wildcard)
+                    && open.stream()
+                            .anyMatch(it -> it.host().equalsIgnoreCase(own.get().host()));
             own.ifPresent(it -> settings.warning("cluster.secret is not set: any process that reaches ports "
                     + it.port() + " to " + it.busPort() + " of this node may act as a node of the cluster"));
         } else if (secret.length() < MIN_SECRET_LENGTH) {
             settings.problem("cluster.secret must be " + SECRET.allowed());
         }
-        Optional<PeerAddress> bound =
-                own.map(it -> LOOPBACK.contains(it.host()) ? it : new PeerAddress("0.0.0.0", it.port()));
+        Optional<PeerAddress> bound = bindsOwnHost
+                ? own
+                : own.map(it -> LOOPBACK.contains(it.host()) ? it : new PeerAddress("0.0.0.0", it.port()));
         return of(settings, bound, own, List.copyOf(voters.nodes().values()), secret);
     }
 

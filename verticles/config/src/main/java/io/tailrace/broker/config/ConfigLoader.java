@@ -140,6 +140,7 @@ public final class ConfigLoader {
     /** Adds the static settings of an earlier load, whose names are checked and whose references are resolved. */
     ConfigLoader loaded(BrokerConfig config) {
         resolved = config.resolved();
+        inContainer = config.http().inContainer();
         return add(config.explicit(), FROM_LOADED, OVERRIDES);
     }
 
@@ -182,13 +183,13 @@ public final class ConfigLoader {
         BackupConfigKeys.from(settings, storage);
         RemoteStorageConfigKeys.check(settings, storage);
         ListenersConfig listeners = ListenersConfig.from(settings);
-        HttpConfig http = HttpConfig.from(settings, listeners.bound());
+        HttpConfig http = HttpConfig.from(settings, listeners.bound(), inContainer);
         List<ListenerAddress> all = new ArrayList<>(listeners.bound());
         all.add(http.webSocketListener());
         TopicConfig topics = TopicConfig.from(settings);
         NodeConfig node = NodeConfig.from(settings);
         NetworkConfig network = NetworkConfig.from(settings, all);
-        ClusterConfig cluster = ClusterConfig.from(settings);
+        ClusterConfig cluster = ClusterConfig.from(settings, listeners.bound());
         SecurityConfig security = SecurityConfig.from(settings, all);
         warnOfUnreadListenerKeys(settings);
         BrokerConfig config = new BrokerConfig(
@@ -322,6 +323,7 @@ public final class ConfigLoader {
             if (KnownConfigKeys.find(name).isPresent()
                     || source.equals(FROM_LOADED)
                     || (name.startsWith(ConfigReferences.PROVIDERS) && !source.equals(AT_RUN_TIME))
+                    || ListenersConfig.marksControllerListener(settings, name)
                     || ListenerConfigKeys.isSupported(name)) {
                 return;
             }

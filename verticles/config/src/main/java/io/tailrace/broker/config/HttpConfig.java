@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param compresses whether records are compressed for WebSockets that offer it
  * @param advertised the address for Kafka clients over WebSocket; absent for the listening address
  * @param developmentTopic the topic to which GET /rest/api/producerMsg writes; absent if that route does not exist
+ * @param inContainer whether the node runs in the image, whose defaults set the host
  */
 public record HttpConfig(
         String host,
@@ -33,7 +34,10 @@ public record HttpConfig(
         boolean compresses,
         Optional<ListenerAddress> advertised,
         Optional<String> developmentTopic,
-        RegistryConfig registry) {
+        RegistryConfig registry,
+        HttpReach reach,
+        boolean inContainer) {
+    static final String AUTO = "auto";
 
     /** The name under which nodes register where Kafka's protocol is served over WebSocket. */
     public static final String WEB_SOCKET = "WEBSOCKET";
@@ -90,9 +94,11 @@ public record HttpConfig(
                     + " set. ssl: always, with the certificate of the other listeners if HTTP has none.");
     static final Key<String> AUTHENTICATION = Key.choice(
             "http.authentication",
-            "none",
-            List.of("none", "basic", "oidc"),
-            "How HTTP clients log in. basic: with a user name and password of the cluster, by HTTP Basic or, for Kafka"
+            AUTO,
+            List.of(AUTO, "none", "basic", "oidc"),
+            "How HTTP clients log in. auto: without a password, but only callers that a Kafka listener serves without one; others get"
+                    + " only probes, metrics and public streams. none: every caller is served."
+                    + " basic: with a user name and password of the cluster, by HTTP Basic or, for Kafka"
                     + " clients over WebSocket, by SASL. oidc: the console logs in at http.oidc.issuer, and programs can still use"
                     + " passwords. Without TLS, passwords travel unencrypted.");
     static final Key<Integer> HANDSHAKES_PER_SECOND = Key.integer(
@@ -142,10 +148,10 @@ public record HttpConfig(
             .toList();
 
     /** @param listeners those of Kafka's protocol; one of the name HTTP has keys of that name for itself */
-    static HttpConfig from(Settings settings, List<ListenerAddress> listeners) {
+    static HttpConfig from(Settings settings, List<ListenerAddress> listeners, boolean inContainer) {
         boolean encrypts = encrypts(settings, listeners);
         String authentication = settings.get(AUTHENTICATION);
-        boolean asksForPassword = !authentication.equals("none");
+        boolean asksForPassword = !authentication.equals("none") && !authentication.equals(AUTO);
         return new HttpConfig(
                 settings.get(HOST),
                 settings.get(PORT),
@@ -161,7 +167,9 @@ public record HttpConfig(
                 settings.get(COMPRESSION),
                 settings.get(ADVERTISED).flatMap(text -> advertised(settings, text, encrypts, asksForPassword)),
                 settings.get(DEVELOPMENT_TOPIC),
-                RegistryConfig.from(settings));
+                RegistryConfig.from(settings),
+                HttpReach.from(settings, keysOf(webSocket("", 0, encrypts, false)), listeners, inContainer),
+                inContainer);
     }
 
     private static TrustedProxies trustedProxies(Settings settings) {

@@ -58,6 +58,15 @@ public record ListenerAddress(String name, String securityProtocol, String host,
 
     /** Returns true for a loopback host. It checks only the text, without a DNS lookup. */
     public boolean loopback() {
+        return loopback(host);
+    }
+
+    /** Returns true if every caller that reaches a port on {@code other} also reaches one on {@code host}. */
+    public static boolean covers(String host, String other) {
+        return wildcard(host) || loopback(other) || host.equalsIgnoreCase(other);
+    }
+
+    public static boolean loopback(String host) {
         return host.equalsIgnoreCase("localhost") || host.startsWith("127.") || host.equals("::1");
     }
 

@@ -18,9 +18,13 @@ import java.util.stream.Stream;
  * @param bound the addresses to bind; at least one, with distinct names and ports
  * @param advertised the addresses for clients. A listener without an entry advertises the address that each client
  *     connected to
+ * @param hasClientListener false if {@code controller.listener.names} has all listeners
  */
 public record ListenersConfig(
-        List<ListenerAddress> bound, List<ListenerAddress> advertised, LoadBalancerConfig loadBalancer) {
+        List<ListenerAddress> bound,
+        List<ListenerAddress> advertised,
+        LoadBalancerConfig loadBalancer,
+        boolean hasClientListener) {
 
     private static final String ADDRESSES = "NAME://host:port, separated by commas";
 
@@ -84,15 +88,17 @@ public record ListenersConfig(
         }
         Set<ListenerAddress> closed = closed(settings, bound);
         closed.forEach(
-                address -> settings.warning("listener " + address + " does not open: controller.listener.names has"
-                        + " it, and no listener for clients is as open as " + address.securityProtocol()));
+                address -> settings.warning(
+                        "listener " + address + " does not open: controller.listener.names has"
+                                + " it, and no listener for clients has its protocol, login and host. To serve clients there, remove it from that key"));
         return new ListenersConfig(
                 bound.stream().filter(address -> !closed.contains(address)).toList(),
                 advertised.stream()
                         .filter(address ->
                                 closed.stream().noneMatch(it -> it.name().equals(address.name())))
                         .toList(),
-                LoadBalancerConfig.from(settings, bound));
+                LoadBalancerConfig.from(settings, bound),
+                bound.stream().anyMatch(it -> !isOfControllers(settings, it.name())));
     }
 
     /** As in Kafka, an advertised address without a host has the machine's name, and one with port 0 the listener's port. */
@@ -114,21 +120,30 @@ public record ListenersConfig(
     }
 
     /**
-     * Returns the controller listeners that must stay closed, because no client listener has their security protocol.
-     * They could bypass the clients' protection.
+     * Returns the controller listeners that must stay closed, because no client listener admits the same callers. They
+     * could bypass the clients' protection.
      */
     private static Set<ListenerAddress> closed(Settings settings, List<ListenerAddress> bound) {
-        Set<String> controllers = settings.get(OF_CONTROLLERS).stream()
-                .map(name -> name.toUpperCase(Locale.ROOT))
-                .collect(Collectors.toSet());
-        Set<String> ofClients = bound.stream()
-                .filter(address -> !controllers.contains(address.name()))
-                .map(ListenerAddress::securityProtocol)
-                .collect(Collectors.toSet());
+        List<ListenerAddress> ofClients = bound.stream()
+                .filter(it -> !isOfControllers(settings, it.name()))
+                .toList();
         return bound.stream()
-                .filter(address -> controllers.contains(address.name()))
-                .filter(address -> !ofClients.isEmpty() && !ofClients.contains(address.securityProtocol()))
+                .filter(address -> !ofClients.isEmpty() && !ofClients.contains(address))
+                .filter(address -> ofClients.stream()
+                        .noneMatch(client -> client.securityProtocol().equals(address.securityProtocol())
+                                && ListenerAddress.covers(client.host(), address.host())
+                                && LoginTerms.of(settings, client).equals(LoginTerms.of(settings, address))))
                 .collect(Collectors.toSet());
+    }
+
+    private static boolean isOfControllers(Settings settings, String listener) {
+        return settings.get(OF_CONTROLLERS).stream().anyMatch(listener::equalsIgnoreCase);
+    }
+
+    /** Returns true if the key is {@code controller.listener.names}, and names one of the listeners. */
+    static boolean marksControllerListener(Settings settings, String key) {
+        return key.equals(OF_CONTROLLERS.name())
+                && settings.get(LISTENERS).stream().anyMatch(it -> isOfControllers(settings, it.split(":", 2)[0]));
     }
 
     /**

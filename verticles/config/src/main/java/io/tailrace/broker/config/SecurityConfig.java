@@ -146,6 +146,16 @@ public record SecurityConfig(
                                     TOKEN_EXPIRY)))
             .toList();
 
+    /** Returns true if the listener serves only callers with a password, a ticket, a token or a certificate. */
+    public boolean requiresLogin(ListenerAddress listener) {
+        return listener.asksForPassword() || requiresCertificate(listener);
+    }
+
+    public boolean requiresCertificate(ListenerAddress listener) {
+        TlsConfig own = tls.get(listener.name());
+        return own != null && own.clientAuth().equals("required");
+    }
+
     static SecurityConfig from(Settings settings, List<ListenerAddress> listeners) {
         Map<String, TlsConfig> tls = new HashMap<>();
         Map<String, Sasl> sasl = new HashMap<>();

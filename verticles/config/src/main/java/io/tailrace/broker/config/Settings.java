@@ -59,6 +59,11 @@ final class Settings {
                 .orElse(ofListener);
     }
 
+    /** Returns the text of a key if a layer sets it, without checking it or counting it as read. */
+    Optional<String> peek(String name) {
+        return layers.find(name).map(origin -> origin.value().strip());
+    }
+
     /** Returns true if the key has been looked up. Otherwise it cannot have an effect on the configuration. */
     boolean wasRead(String name) {
         return read.contains(name);
@@ -66,14 +71,22 @@ final class Settings {
 
     /** Returns the value of the key with the listener's prefix, if it is set. */
     <T> Optional<T> own(String listener, Key<T> key) {
-        return explicit(key.named("listener.name." + listener.toLowerCase(Locale.ROOT) + "." + key.name()));
+        return explicit(prefixed(listener, key));
+    }
+
+    private static <T> Key<T> prefixed(String listener, Key<T> key) {
+        return key.named("listener.name." + listener.toLowerCase(Locale.ROOT) + "." + key.name());
     }
 
     /** Like {@link #own}, for a key that earlier releases ignored. An invalid value must not stop a node that they started. */
     <T> Optional<T> ownIfValid(String listener, Key<T> key) {
         int before = problems.size();
-        Optional<T> value = own(listener, key);
-        if (problems.size() > before && !problems.getLast().contains(" from " + ConfigLoader.AT_RUN_TIME)) {
+        Key<T> own = prefixed(listener, key);
+        Optional<T> value = explicit(own);
+        boolean isDynamic = layers.find(own.name())
+                .filter(it -> it.source().equals(ConfigLoader.AT_RUN_TIME))
+                .isPresent();
+        if (problems.size() > before && !isDynamic) {
             warning(problems.removeLast() + "; ignoring it");
         }
         return value;

@@ -71,7 +71,7 @@ public record TlsConfig(
             Key.password("ssl.truststore.password", "Password of the trust store.");
     private static final Key<Optional<String>> TRUSTED_PEM =
             Key.password("ssl.truststore.certificates", "Trusted certificates as PEM, instead of a file.");
-    private static final Key<String> CLIENT_AUTH = Key.choice(
+    static final Key<String> CLIENT_AUTH = Key.choice(
             "ssl.client.auth",
             "none",
             List.of("none", "requested", "required"),
@@ -104,6 +104,9 @@ public record TlsConfig(
             PROTOCOLS,
             SUITES,
             NAMES);
+
+    /** The keys that decide whose certificates count, and as which user. */
+    static final List<Key<?>> TRUST_KEYS = List.of(TRUSTSTORE, TRUSTED_PEM, NAMES);
 
     /** The keys that define the key store and the trust store. */
     private static final List<Key<?>> STORE_KEYS = KEYS.subList(0, 10);

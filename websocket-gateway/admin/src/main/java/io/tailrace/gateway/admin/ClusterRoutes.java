@@ -8,6 +8,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.kafka.AdminException;
 import io.vertx.core.Future;
@@ -16,7 +17,6 @@ import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
-import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The admin routes for the whole cluster: nodes, disks and traffic. */
@@ -80,7 +80,7 @@ final class ClusterRoutes {
                 .put(
                         "internalTopics",
                         image.topics().values().stream()
-                                .filter(topic -> Topic.isInternal(topic.name()))
+                                .filter(topic -> SystemTopics.contains(topic.name()))
                                 .count())
                 .put("partitions", partitions)
                 .put("offlinePartitions", offline)

@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -165,6 +167,9 @@ final class GroupRoutes {
             for (int i = 0; i < groups.size(); i++) {
                 ListedGroup group = groups.get(i);
                 List<GroupOffsets.Committed> positions = committed.result().getOrDefault(group.groupId(), List.of());
+                List<TopicPartition> assigned = members.result().getOrDefault(group.groupId(), List.of()).stream()
+                        .flatMap(member -> member.assigned().stream())
+                        .toList();
                 ShareRoutes.Row share = shared.result().get(group.groupId());
                 JsonObject row = new JsonObject()
                         .put("group", group.groupId())
@@ -178,10 +183,13 @@ final class GroupRoutes {
                                         .size())
                         .put(
                                 "topics",
-                                positions.stream()
-                                        .map(position -> position.partition().topic())
+                                Stream.concat(
+                                                positions.stream().map(GroupOffsets.Committed::partition),
+                                                assigned.stream())
+                                        .map(TopicPartition::topic)
                                         .distinct()
                                         .count())
+                        .put("uncommitted", positions.isEmpty() && !assigned.isEmpty())
                         .put("lag", GroupLag.records(positions))
                         .put("behindMs", behind.result().get(i));
                 if (share != null) {

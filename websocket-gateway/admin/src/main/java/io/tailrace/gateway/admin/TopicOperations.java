@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.admin;
 
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.kafka.AdminException;
 import io.tailrace.gateway.kafka.KafkaApis;
@@ -23,6 +24,7 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The admin routes that change topics. */
 final class TopicOperations {
@@ -102,6 +104,10 @@ final class TopicOperations {
     /** Deletes all records of a topic, or those before an offset in one partition. */
     Future<JsonObject> deleteRecords(AdminCall ask) {
         TopicImage topic = topics.find(ask, AclOperation.DELETE);
+        if (SystemTopics.isProtected(topic)) {
+            // The response of DeleteRecords has no room for a reason.
+            throw new AdminException(Errors.INVALID_TOPIC_EXCEPTION, SystemTopics.refusal(topic.name()));
+        }
         Number partition = ask.field("partition", Number.class);
         Number before = ask.field("before", Number.class);
         if (partition == null && before != null) {

@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.AdminException;
@@ -19,7 +20,6 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
@@ -72,7 +72,7 @@ final class TopicRoutes {
             return new JsonObject()
                     .put("name", topic.name())
                     .put("id", topic.id().toString())
-                    .put("internal", Topic.isInternal(topic.name()))
+                    .put("internal", SystemTopics.contains(topic.name()))
                     .put("partitions", partitions.size())
                     .put(
                             "replicationFactor",
@@ -97,7 +97,7 @@ final class TopicRoutes {
         return stats.sample()
                 .map(sample -> page.json(
                         metadata.image().topics().values().stream()
-                                .filter(topic -> internal || !Topic.isInternal(topic.name()))
+                                .filter(topic -> internal || !SystemTopics.contains(topic.name()))
                                 .filter(topic -> search.test(topic.name()))
                                 .filter(topic -> ask.visitor().sees(topic.name()))
                                 .map(topic -> Row.of(topic, sample))

@@ -39,6 +39,14 @@ public interface Access {
         return Objects.requireNonNullElse(request.remoteAddress().hostAddress(), "");
     }
 
+    /**
+     * Returns why the port is closed to this caller, whatever password or token it sends; empty if it is open. Probes,
+     * metrics and public streams do not ask.
+     */
+    default Optional<String> refusal(HttpServerRequest request) {
+        return Optional.empty();
+    }
+
     /** Whether clients must authenticate. */
     default boolean requiresLogin() {
         return false;
@@ -50,6 +58,11 @@ public interface Access {
      */
     default Optional<byte[]> sign(String user, byte[] text) {
         return Optional.empty();
+    }
+
+    /** Like {@link #sign}, but the signature also survives the restart of a node without {@code cluster.secret}. */
+    default Optional<byte[]> signDurably(String user, byte[] text) {
+        return sign(user, text);
     }
 
     /**

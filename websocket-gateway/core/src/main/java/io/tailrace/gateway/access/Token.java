@@ -4,6 +4,7 @@ package io.tailrace.gateway.access;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.gateway.session.KeyScope;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
@@ -64,7 +65,7 @@ public record Token(
     public static final long MAX_SECONDS = 86_400;
 
     /** The internal topic that stores token revocations. No token grants access to it. */
-    public static final String REVOCATIONS_TOPIC = "__token_revocations";
+    public static final String REVOCATIONS_TOPIC = SystemTopics.REVOCATIONS;
 
     private static final String TOPICS = "topics";
 
@@ -278,6 +279,7 @@ public record Token(
     boolean covers(AclOperation operation, ResourceType type, String resource) {
         return type == ResourceType.TOPIC
                 && !resource.equals(REVOCATIONS_TOPIC)
+                && !(operation == AclOperation.WRITE && SystemTopics.contains(resource))
                 && grants.stream().anyMatch(it -> it.covers(operation, resource));
     }
 

@@ -7,6 +7,7 @@ import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.cluster.bus.LogReplay.ReplayException;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
@@ -23,7 +24,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -46,7 +46,7 @@ public final class Revocations {
     private static final Logger LOG = LoggerFactory.getLogger(Revocations.class);
 
     /** How long a revocation is kept, which is longer than any token issued before it can live. */
-    private static final long RETENTION_MS = TimeUnit.SECONDS.toMillis(Token.MAX_SECONDS) + TimeUnit.HOURS.toMillis(1);
+    private static final long RETENTION_MS = SystemTopics.REVOCATIONS_RETENTION_MS;
 
     /**
      * The maximum number of revoked users. Further revocations are rejected, because dropping an old one would make its
@@ -67,6 +67,9 @@ public final class Revocations {
 
     private record User(String maker, String name) {}
 
+    /** Its revocation ends the tokens of all users. No issuer has an empty name. */
+    private static final User EVERYONE = new User("", "");
+
     private final VertxInternal vertx;
     private final ContextInternal context;
     private final LogShards logs;
@@ -78,6 +81,16 @@ public final class Revocations {
     private volatile boolean isLoaded;
     private volatile boolean closed;
     private volatile List<String> problems = List.of();
+
+    /**
+     * The offset that the log is known to have reached. The topic is created for a revocation, so one that is older
+     * than this process has at least one record.
+     */
+    private long minEndOffset;
+
+    /** True until this node has seen that the log is not lost. A new revocation would hide that it is empty. */
+    private volatile boolean mayBeLost;
+
     private int failures;
     private long purgedMs;
 
@@ -89,6 +102,8 @@ public final class Revocations {
         this.metadata = metadata;
         this.admin = request -> apis.ask(node, CREATE_TOPICS_VERSION, request);
         this.isLoaded = topic() == null;
+        this.mayBeLost = !isLoaded;
+        this.minEndOffset = isLoaded ? 0 : 1;
         metadata.onChange(image -> follow());
         follow();
     }
@@ -108,7 +123,8 @@ public final class Revocations {
 
     public boolean isRevoked(Token token) {
         Long revokedAt = revokedAtMs.get(new User(token.maker(), token.holder()));
-        return revokedAt != null && token.isEndedBy(revokedAt);
+        return (revokedAt != null && token.isEndedBy(revokedAt))
+                || token.issuedMs() <= revokedAtMs.getOrDefault(EVERYONE, Long.MIN_VALUE);
     }
 
     /** Returns a new token with the latest revocation of its holder, so that exactly the later ones end it. */
@@ -136,10 +152,22 @@ public final class Revocations {
      * context when that is durable, {@link #isRevoked} says so on this node, and the listeners have run.
      */
     public Future<Void> revoke(String maker, String name) {
-        User user = new User(maker, name);
+        return awaitCheck(WRITE_ATTEMPTS).compose(checked -> revoke(new User(maker, name)));
+    }
+
+    private Future<Void> awaitCheck(int attempts) {
+        if (!mayBeLost) {
+            return Future.succeededFuture();
+        }
+        return attempts > 1 && !closed
+                ? vertx.timer(RETRY_MS).compose(due -> awaitCheck(attempts - 1))
+                : Future.failedFuture("this node has not read " + Token.REVOCATIONS_TOPIC + " yet");
+    }
+
+    private Future<Void> revoke(User user) {
         // The revocations of a user have rising times, even if the clock is set back.
         long atMs = Math.max(System.currentTimeMillis(), revokedAtMs.getOrDefault(user, 0L) + 1);
-        byte[] value = JsonObject.of("issuer", maker, "name", name, "at", atMs)
+        byte[] value = JsonObject.of("issuer", user.maker, "name", user.name, "at", atMs)
                 .toBuffer()
                 .getBytes();
         return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).map(durable -> {
@@ -234,6 +262,12 @@ public final class Revocations {
                         },
                         false))
                 .onSuccess(isComplete -> {
+                    if (isComplete && replay.offset() < minEndOffset) {
+                        onLoss(partition);
+                        return;
+                    }
+                    minEndOffset = Math.max(minEndOffset, replay.offset());
+                    mayBeLost = replay.offset() < minEndOffset;
                     if (isComplete) {
                         onLoaded();
                     }
@@ -247,7 +281,25 @@ public final class Revocations {
                 });
     }
 
+    /** Nobody knows whose revocations are lost, so this ends all tokens that exist. */
+    private void onLoss(PartitionKey partition) {
+        isLoaded = false;
+        mayBeLost = true;
+        LOG.warn("{} has lost records; revoking all tokens that were issued until now", Token.REVOCATIONS_TOPIC);
+        revoke(EVERYONE).onComplete(written -> {
+            if (written.succeeded()) {
+                minEndOffset = 1;
+            } else {
+                problems = List.of("tokens are rejected, because " + Token.REVOCATIONS_TOPIC
+                        + " has lost records and cannot be written: "
+                        + written.cause().getMessage());
+            }
+            read(partition, LogReplay.committed(partition));
+        });
+    }
+
     private void onLoaded() {
+        mayBeLost = false;
         if (!problems.isEmpty()) {
             LOG.info("the revocations are loaded; this node accepts tokens again");
         }

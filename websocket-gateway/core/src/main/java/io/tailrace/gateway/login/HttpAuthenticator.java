@@ -148,6 +148,11 @@ public final class HttpAuthenticator {
                 && (OriginPolicy.isForeign(request) || request.headers().contains(PROTOCOLS));
     }
 
+    /** See {@link Access#refusal}. */
+    public Optional<String> refusal(HttpServerRequest request) {
+        return access.refusal(request);
+    }
+
     public boolean requiresLogin() {
         return access.requiresLogin();
     }

@@ -31,9 +31,10 @@ public sealed interface ClientFrame {
      * The publish session that a client opens or resumes.
      *
      * @param producerId the id under which unacknowledged records may have been written; -1 for none
+     * @param producerText that id as the client has sent it, with its signature
      * @param receipts the last acknowledged sequence number of each partition that the session has written to
      */
-    record Session(String id, long producerId, List<PublishReceipt> receipts) {}
+    record Session(String id, long producerId, String producerText, List<PublishReceipt> receipts) {}
 
     /**
      * Opens a subscription.

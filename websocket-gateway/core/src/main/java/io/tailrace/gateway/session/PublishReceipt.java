@@ -8,7 +8,7 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * A publish session's progress in one partition, as a text. The client presents it to another node, or to this one after a restart. It grants
- * no rights and is not signed: a forged receipt only disturbs a producer's sequence numbers, which Kafka's protocol allows too.
+ * no rights and is not signed: a forged receipt only disturbs the sequence numbers of the client's own producer.
  *
  * <p>The text is Base64 (URL alphabet, no padding) of the topic id, the partition, and the sequence of the last acknowledged record, in
  * network byte order.

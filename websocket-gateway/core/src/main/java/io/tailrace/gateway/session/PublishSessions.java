@@ -26,17 +26,27 @@ public final class PublishSessions {
      */
     private static final int MAX_RESTORED_LANES = 500_000;
 
+    /** One end user gets at most this part of either limit, so that the others still get sessions. */
+    private static final int SHARES = 20;
+
+    private record Usage(int sessions, int lanes) {
+        static final Usage NONE = new Usage(0, 0);
+    }
+
+    private final Map<String, Usage> byOwner = new HashMap<>();
     private final Limits limits;
     private final Map<String, Kept> sessions = new HashMap<>();
     private long sweptMs;
     private int restoredLanes;
 
     private static final class Kept {
+        private final String owner;
         private final PublishSession session;
         private final int restoredLanes;
         private long usedMs;
 
-        Kept(PublishSession session, int restoredLanes, long nowMs) {
+        Kept(String owner, PublishSession session, int restoredLanes, long nowMs) {
+            this.owner = owner;
             this.session = session;
             this.restoredLanes = restoredLanes;
             this.usedMs = nowMs;
@@ -59,10 +69,12 @@ public final class PublishSessions {
      * Opens or resumes a session for a client that connects.
      *
      * @param owner the client's user; other users cannot resume the session
+     * @param isEndUser false if many people may share that user
      * @param named the session, with a secret id that the client chose at random
      * @return empty if the node has reached its limit of sessions
      */
-    public synchronized Optional<Entered> enter(String owner, ClientFrame.Session named, long nowMs) {
+    public synchronized Optional<Entered> enter(
+            String owner, boolean isEndUser, ClientFrame.Session named, long nowMs) {
         if (nowMs - sweptMs > SWEEP_MS) {
             sweep(nowMs);
         }
@@ -77,11 +89,17 @@ public final class PublishSessions {
         if (sessions.size() >= MAX_SESSIONS || restoredLanes + laneCount > MAX_RESTORED_LANES) {
             return Optional.empty();
         }
+        Usage used = byOwner.getOrDefault(owner, Usage.NONE);
+        if (isEndUser
+                && (used.sessions >= MAX_SESSIONS / SHARES || used.lanes + laneCount > MAX_RESTORED_LANES / SHARES)) {
+            return Optional.empty();
+        }
+        byOwner.put(owner, new Usage(used.sessions + 1, used.lanes + laneCount));
         PublishSession made = begunElsewhere
                 ? new PublishSession(limits, named.producerId(), named.receipts())
                 : new PublishSession(limits);
         restoredLanes += laneCount;
-        sessions.put(key, new Kept(made, laneCount, nowMs));
+        sessions.put(key, new Kept(owner, made, laneCount, nowMs));
         return Optional.of(new Entered(made, begunElsewhere));
     }
 
@@ -93,6 +111,11 @@ public final class PublishSessions {
                 kept.usedMs = nowMs;
             } else if (nowMs - kept.usedMs > KEPT_MS) {
                 restoredLanes -= kept.restoredLanes;
+                byOwner.computeIfPresent(
+                        kept.owner,
+                        (owner, used) -> used.sessions == 1
+                                ? null
+                                : new Usage(used.sessions - 1, used.lanes - kept.restoredLanes));
                 kept.session.end();
                 each.remove();
             }

@@ -160,7 +160,11 @@ public final class ClientFrames {
         }
         String session = session(fields.text("session"));
         return new ClientFrame.Hello(
-                Optional.of(new ClientFrame.Session(session, producer(fields), receipts(fields.list("receipts")))),
+                Optional.of(new ClientFrame.Session(
+                        session,
+                        producer(fields),
+                        fields.has("producer") ? fields.text("producer") : "",
+                        receipts(fields.list("receipts")))),
                 token,
                 name);
     }

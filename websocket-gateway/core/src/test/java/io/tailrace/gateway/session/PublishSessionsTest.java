@@ -4,6 +4,7 @@ package io.tailrace.gateway.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -13,6 +14,20 @@ final class PublishSessionsTest {
     private static final PublishReceipt RECEIPT = new PublishReceipt(new Uuid(5, 6), 2, 7);
 
     private final PublishSessions sessions = new PublishSessions(Limits.defaults());
+
+    @Test
+    void oneEndUserCannotTakeAllSessions() {
+        long entered = IntStream.range(0, 20_000)
+                .filter(i -> sessions.enter("ann", true, new ClientFrame.Session(ID + i, -1, "", List.of()), 0)
+                        .isPresent())
+                .count();
+        ClientFrame.Session next = new ClientFrame.Session(ID, -1, "", List.of());
+
+        assertThat(entered).isEqualTo(1_000);
+        assertThat(sessions.enter("bob", true, next, 0)).isPresent();
+        assertThat(sessions.enter("ann", true, next, PublishSessions.KEPT_MS + 1))
+                .isPresent();
+    }
 
     @Test
     void recognizesAReturningSession() {
@@ -38,7 +53,7 @@ final class PublishSessionsTest {
 
     @Test
     void trustsASessionThatWasAtAnotherNodeBefore() {
-        assertThat(sessions.enter("me", new ClientFrame.Session(ID, 4711, List.of(RECEIPT)), 0)
+        assertThat(sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", List.of(RECEIPT)), 0)
                         .orElseThrow()
                         .resumed())
                 .isTrue();
@@ -48,13 +63,14 @@ final class PublishSessionsTest {
     void takesNoMoreOfSuchWordsThanItHasRoomFor() {
         List<PublishReceipt> many = java.util.Collections.nCopies(PublishSession.MAX_LANES, RECEIPT);
         for (int i = 0; i < 50; i++) {
-            assertThat(sessions.enter("me" + i, new ClientFrame.Session(ID, 4711, many), 0))
+            assertThat(sessions.enter("me" + i, false, new ClientFrame.Session(ID, 4711, "", many), 0))
                     .isPresent();
         }
-        assertThat(sessions.enter("me", new ClientFrame.Session(ID, 4711, many), 0))
+        assertThat(sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", many), 0))
                 .isEmpty();
         enter("sweep", PublishSessions.KEPT_MS + 1);
-        assertThat(sessions.enter("me", new ClientFrame.Session(ID, 4711, many), PublishSessions.KEPT_MS + 2))
+        assertThat(sessions.enter(
+                        "me", false, new ClientFrame.Session(ID, 4711, "", many), PublishSessions.KEPT_MS + 2))
                 .isPresent();
     }
 
@@ -68,7 +84,7 @@ final class PublishSessionsTest {
     }
 
     private PublishSessions.Entered enter(String owner, long nowMs) {
-        return sessions.enter(owner, new ClientFrame.Session(ID, -1, List.of()), nowMs)
+        return sessions.enter(owner, false, new ClientFrame.Session(ID, -1, "", List.of()), nowMs)
                 .orElseThrow();
     }
 

@@ -105,7 +105,9 @@ record ReadResponse(RoutingContext ctx, ClientOffset from, boolean isLive, Entit
             response.putHeader("etag", tags.tag(from.text(), end, compresses(settings)));
         }
         if (!isLive) {
-            response.headers().add("vary", "accept-encoding");
+            // One line, because nginx before 1.23 heeds only the last.
+            String others = response.headers().get("vary");
+            response.putHeader("vary", others == null ? "accept-encoding" : others + ", accept-encoding");
         } else if (!end.closed()) {
             response.putHeader(
                     "stream-cursor", HttpReplies.cursor(ctx.queryParams().get("cursor")));

@@ -26,7 +26,7 @@ final class RequestChecks {
     /** With these limits, a header has at most 48 KB. */
     private static final int MAX_TEXT_BYTES = 256;
 
-    private static final int MAX_PRODUCER_ID_BYTES = 160;
+    static final int MAX_PRODUCER_ID_BYTES = 160;
 
     /** The largest integer that JavaScript represents exactly. */
     private static final long MAX_NUMBER = (1L << 53) - 1;

@@ -40,11 +40,14 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
     private static final Pattern ORIGIN_OF_URL = Pattern.compile("https?://[^/?#]+");
 
     /** Answers a CORS preflight. A browser proceeds only if the response names its origin. */
-    void preflight(RoutingContext ctx) {
+    void preflight(RoutingContext ctx, boolean isPublic) {
         HttpServerRequest request = ctx.request();
         String origin = request.getHeader("origin");
         String requested = request.getHeader("access-control-request-headers");
-        boolean isAllowed = origin != null && origins.refusal(request).isEmpty();
+        String method = request.getHeader("access-control-request-method");
+        boolean isPublicRead = isPublic && ("GET".equals(method) || "HEAD".equals(method));
+        boolean isAllowed =
+                origin != null && (isPublicRead || origins.refusal(request).isEmpty());
         if (isAllowed) {
             allowCredentials(ctx)
                     .putHeader("access-control-allow-origin", origin)
@@ -53,8 +56,8 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
         // Tracing libraries and applications add headers of their own.
         ctx.response()
                 .setStatusCode(204)
-                .putHeader("vary", "origin, access-control-request-headers")
-                .putHeader("access-control-allow-methods", "GET, HEAD, PUT, POST, DELETE")
+                .putHeader("vary", "origin, access-control-request-method, access-control-request-headers")
+                .putHeader("access-control-allow-methods", isPublicRead ? "GET, HEAD" : "GET, HEAD, PUT, POST, DELETE")
                 .putHeader(
                         "access-control-allow-headers",
                         isAllowed && requested != null ? ALLOWED_HEADERS + ", " + requested : ALLOWED_HEADERS)
@@ -82,8 +85,11 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
                         "cross-origin-resource-policy",
                         isPublic || isEmbeddedByAllowedPage(request) ? "cross-origin" : "same-origin");
         if (isPublic) {
-            // A cache gives the response to pages of all origins.
-            response.putHeader("access-control-allow-origin", "*");
+            // Browsers reject the asterisk if the page has sent credentials.
+            boolean isListed = allowCredentials(ctx).headers().contains("access-control-allow-credentials");
+            response.putHeader("access-control-allow-origin", isListed ? request.getHeader("origin") : "*");
+            // Without the destination, a cache would serve as a script what it has stored for a read.
+            response.headers().add("vary", "origin, sec-fetch-dest");
         }
         if (isPublic || OriginPolicy.isForeign(request)) {
             exposeHeaders(response);
@@ -145,6 +151,9 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
         if (!visitor.may(operation, topic)) {
             return visitor.hasAppendGrant(topic, key)
                     ? "the token may only append to this stream"
+                            + (request.headers().contains("stream-seq")
+                                    ? ", and without Stream-Seq, which all writers share"
+                                    : "")
                     : "not allowed on " + topic;
         }
         if (operation == AclOperation.WRITE) {
@@ -155,10 +164,11 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
                 : null;
     }
 
-    /** A POST can also create or close a stream. */
+    /** A POST can also create or close a stream, or raise the sequence number of all writers. */
     private static boolean isPlainAppend(HttpServerRequest request) {
         return HttpMethod.POST.equals(request.method())
                 && !request.headers().contains("if-none-match")
+                && !request.headers().contains("stream-seq")
                 && !"true".equalsIgnoreCase(request.getHeader("stream-closed"));
     }
 }

@@ -25,6 +25,7 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -104,7 +105,7 @@ public final class StreamRoutes {
         String topic = Objects.requireNonNullElse(path.group(1), DEFAULT_TOPIC);
         TopicImage image = shared.topics().metadata().image().topics().get(topic);
         if (HttpMethod.OPTIONS.equals(method)) {
-            access.preflight(ctx);
+            access.preflight(ctx, image != null && StreamTopics.isPublic(image.configs()));
         } else if ((HttpMethod.GET.equals(method) || HttpMethod.HEAD.equals(method))
                 && image != null
                 && StreamTopics.isPublic(image.configs())) {
@@ -343,9 +344,15 @@ public final class StreamRoutes {
     private void parse(RoutingContext ctx, byte[] body) {
         Target target = ctx.get(TARGET);
         EntityTags tags = tags(target.topic);
-        String sender = Login.visitor(ctx).token().map(Token::sender).orElse("");
-        Supplier<StreamRequest> parser = () -> HttpRequests.write(ctx.request(), target.topic, target.name, body, tags)
-                .withSender(sender);
+        Visitor visitor = Login.visitor(ctx);
+        String sender = visitor.token().map(Token::sender).orElse("");
+        boolean isEndUser =
+                !sender.isEmpty() || visitor.hasAppendGrant(target.topic, target.name.getBytes(StandardCharsets.UTF_8));
+        Supplier<StreamRequest> parser = () -> {
+            StreamRequest write = HttpRequests.write(ctx.request(), target.topic, target.name, body, tags)
+                    .withSender(sender);
+            return isEndUser ? UserProducers.scope(write, visitor.identity()) : write;
+        };
         Future<StreamRequest> parsed = body.length <= SMALL_BODY_BYTES
                 ? Future.succeededFuture().map(now -> parser.get())
                 : shared.context().executeBlocking(parser::get, false);

@@ -120,8 +120,11 @@ record StreamState(
         for (Producer producer : newer) {
             all.removeIf(it -> it.id().equals(producer.id()));
             all.add(producer);
+            if (all.size() > MAX_PRODUCERS) {
+                all.remove(UserProducers.toForget(all));
+            }
         }
-        return List.copyOf(all.subList(Math.max(0, all.size() - MAX_PRODUCERS), all.size()));
+        return List.copyOf(all);
     }
 
     /** Fills in the pending offsets, given the offset of the write's last record. */

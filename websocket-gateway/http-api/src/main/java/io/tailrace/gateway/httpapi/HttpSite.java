@@ -71,6 +71,12 @@ public final class HttpSite {
         for (String path : List.of(AdminRoutes.PREFIX + "*", MetricsResource.PATH)) {
             router.route(path).handler(ctx -> pass(ctx, rules.origins().refusalToAdminister(ctx.request())));
         }
+        router.route()
+                .handler(ctx -> pass(
+                        ctx,
+                        ctx.normalizedPath().equals(MetricsResource.PATH)
+                                ? Optional.empty()
+                                : rules.access().refusal(ctx.request())));
         Optional<LoginResource> login =
                 rules.access().loginService().map(service -> new LoginResource(rules.access(), service));
         login.ifPresent(it -> it.mount(router));

@@ -114,6 +114,7 @@ public final class RegistrySite {
         rules.origins()
                 .refusal(ctx.request())
                 .or(() -> rules.origins().refusalToAdminister(ctx.request()))
+                .or(() -> rules.access().refusal(ctx.request()))
                 .ifPresentOrElse(why -> ctx.fail(RegistryError.FORBIDDEN.because(why)), ctx::next);
     }
 

@@ -110,6 +110,7 @@ public final class Handshakes {
             refuse(request, 426, NEEDS_UPGRADE);
         } else {
             origins.refusal(request)
+                    .or(() -> authenticator.refusal(request))
                     .or(() -> spoken == SubProtocol.KAFKA ? refusalToKafka(request) : Optional.empty())
                     .ifPresentOrElse(text -> turnAway(request, spoken, text), () -> admit(request, spoken));
         }

@@ -54,7 +54,10 @@ final class PublishHost implements PublishSession.Client {
 
     @Override
     public void tell(ServerFrame frame) {
-        client.tell(frame);
+        client.tell(
+                frame instanceof ServerFrame.Producer(String id)
+                        ? new ServerFrame.Producer(SignedProducers.text(Long.parseLong(id), visitor))
+                        : frame);
     }
 
     @Override

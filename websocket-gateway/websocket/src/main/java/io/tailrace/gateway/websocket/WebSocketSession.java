@@ -400,8 +400,12 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
         greeted = true;
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
         visitor = hello.name().map(visitor::named).orElse(visitor);
-        Optional<PublishSessions.Entered> entered =
-                named.flatMap(it -> shared.sessions().enter(visitor.identity(), it, SteadyClock.nowMs()));
+        Optional<PublishSessions.Entered> entered = named.flatMap(it -> shared.sessions()
+                .enter(
+                        visitor.identity(),
+                        !visitor.endUser().isEmpty(),
+                        SignedProducers.verify(it, visitor),
+                        SteadyClock.nowMs()));
         answer(new ServerFrame.Welcome(
                 Integer.toHexString(System.identityHashCode(this)),
                 shared.nodeId(),

@@ -7,6 +7,7 @@ import io.tailrace.broker.request.ForwardingApi;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.protocol.health.HealthProtocol;
 import io.tailrace.protocol.health.HealthProtocol.Query;
 import io.vertx.core.Future;
 import java.util.List;
@@ -42,7 +43,11 @@ public record HealthApi<Q extends ApiMessage>(
             return Future.succeededFuture(
                     CommandConfigsApi.described(describe, Outcome.refused(denied, denied.message()), List.of()));
         }
+        boolean readsSettings = new Permissions(authorizer, context).hasOnCluster(AclOperation.DESCRIBE_CONFIGS);
         return queries.apply(query.get())
+                .map(rows -> readsSettings
+                        ? rows
+                        : rows.stream().map(HealthProtocol::withoutSettings).toList())
                 .map(rows -> CommandConfigsApi.described(describe, Outcome.ok(), rows))
                 .otherwise(failure -> CommandConfigsApi.described(
                         describe,

@@ -9,6 +9,7 @@ import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import org.apache.kafka.common.acl.AclOperation;
@@ -23,6 +24,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * DeleteRecords, key 21, versions 0 to 2 (KIP-107): raises a partition's log start offset, at most to the high
@@ -46,7 +48,7 @@ public record DeleteRecordsApi(Bus bus, MetadataView metadata, Authorizer author
             DeleteRecordsTopicResult result = new DeleteRecordsTopicResult().setName(topic.name());
             response.topics().add(result);
             TopicImage known = metadata.image().topics().get(topic.name());
-            Errors error = topicError(context, topic.name(), known != null);
+            Errors error = topicError(context, topic.name(), known);
             for (DeleteRecordsPartition partition : topic.partitions()) {
                 DeleteRecordsPartitionResult answer =
                         new DeleteRecordsPartitionResult().setPartitionIndex(partition.partitionIndex());
@@ -69,14 +71,16 @@ public record DeleteRecordsApi(Bus bus, MetadataView metadata, Authorizer author
                 .map(response);
     }
 
-    private Errors topicError(RequestContext context, String topic, boolean known) {
+    private Errors topicError(RequestContext context, String topic, @Nullable TopicImage known) {
         if (!authorizer.allows(context, AclOperation.DELETE, ResourceType.TOPIC, topic)) {
             return Errors.TOPIC_AUTHORIZATION_FAILED;
         }
-        if (!known) {
+        if (known == null) {
             return Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
-        return Topic.isInternal(topic) ? Errors.INVALID_TOPIC_EXCEPTION : Errors.NONE;
+        return Topic.isInternal(topic) || SystemTopics.isProtected(known)
+                ? Errors.INVALID_TOPIC_EXCEPTION
+                : Errors.NONE;
     }
 
     private static void refuse(DeleteRecordsPartitionResult answer, Errors error) {

@@ -16,6 +16,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import java.util.HashMap;
@@ -166,7 +167,9 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
             }
             if (!mayCreateAll && !sender.onTopic(AclOperation.CREATE, name)) {
                 refused.put(name, Errors.TOPIC_AUTHORIZATION_FAILED);
-            } else if (names.size() < MAX_AUTO_CREATED && !Topic.isInternal(name)) {
+            } else if (names.size() < MAX_AUTO_CREATED
+                    && !Topic.isInternal(name)
+                    && !name.equals(SystemTopics.REVOCATIONS)) {
                 names.add(name);
             }
         }

@@ -1,0 +1,364 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.tailrace.broker.Broker;
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.access.Certificates;
+import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.config.ConfigLoader;
+import io.tailrace.broker.gateway.Socket;
+import io.tailrace.broker.gateway.TokenRulesIT;
+import io.tailrace.schemas.registry.RegistryApi;
+import io.tailrace.support.Eventually;
+import io.tailrace.support.FreePorts;
+import io.tailrace.support.Golden;
+import io.tailrace.support.Http;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A caller without credentials tries each port, for each protection of the Kafka listener and each set of defaults. */
+@Tag("cluster")
+@Timeout(300)
+final class PortsIT {
+    private static final String ACLS = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    private static final String ALL_USERS = "allow.everyone.if.no.acl.found=true";
+    private static final String SETTING = "http.authentication";
+
+    /** The routes that serve everybody: probes, the browser client, and metrics, which have their own rule. */
+    private static final Pattern PUBLIC = Pattern.compile("/(healthz|readyz|metrics|[a-z-]+\\.(js|d\\.ts))");
+
+    @TempDir
+    static Path shared;
+
+    private static Path identity;
+
+    enum Defaults {
+        ARCHIVE,
+        IMAGE,
+        CHART
+    }
+
+    enum Result {
+        SERVED,
+        DENIED_BY_ACLS,
+        ASKED_TO_LOG_IN,
+        CLOSED
+    }
+
+    enum Protection {
+        NONE("PLAINTEXT", Result.SERVED, ""),
+        ENCRYPTION("SSL", Result.SERVED, ""),
+        RULES("PLAINTEXT", Result.DENIED_BY_ACLS, ACLS),
+        CERTIFICATE("SSL", Result.CLOSED, "listener.name.client.ssl.client.auth=required"),
+        PASSWORD("SASL_PLAINTEXT", Result.CLOSED, ""),
+        PASSWORD_AND_OPEN_RULES("SASL_SSL", Result.CLOSED, ACLS + " " + ALL_USERS),
+        PASSWORD_FOR_HTTP_TOO("SASL_PLAINTEXT", Result.ASKED_TO_LOG_IN, SETTING + "=basic"),
+        PASSWORD_BUT_HTTP_OPENED("SASL_PLAINTEXT", Result.SERVED, SETTING + "=none");
+
+        final String protocol;
+        final Result http;
+        final String settings;
+
+        Protection(String protocol, Result http, String settings) {
+            this.protocol = protocol;
+            this.http = http;
+            this.settings = settings;
+        }
+
+        boolean isOpen() {
+            return this == NONE || this == ENCRYPTION;
+        }
+    }
+
+    @BeforeAll
+    static void createCertificate() throws Exception {
+        identity = new Certificates(shared).identity("server");
+    }
+
+    static Stream<Arguments> table() throws Exception {
+        Set<String> routes = TokenRulesIT.httpRoutes();
+        assertThat(routes).contains("POST /v1/tokens").hasSizeGreaterThan(50);
+        List<Arguments> rows = new ArrayList<>();
+        for (Defaults defaults : Defaults.values()) {
+            Map<String, String> variables = variables(defaults);
+            for (Protection protection : Protection.values()) {
+                rows.add(Arguments.of(defaults, protection, variables, routes));
+            }
+        }
+        return rows.stream();
+    }
+
+    @ParameterizedTest(name = "{0} {1}")
+    @MethodSource("table")
+    void noPortGivesMoreThanTheKafkaListener(
+            Defaults defaults,
+            Protection protection,
+            Map<String, String> variables,
+            Set<String> routes,
+            @TempDir Path dir)
+            throws Exception {
+        Map<String, String> settings = settings(defaults, protection, dir);
+        BrokerConfig config = load(defaults, variables, settings);
+        Broker node = BrokerFixture.await(Broker.start(config));
+        try {
+            String web = "http://127.0.0.1:" + node.ports().get(Broker.HTTP);
+            String registry = "http://127.0.0.1:" + config.http().registry().port();
+            checkProbes(web, protection.http);
+            checkReadWriteAndAdminister(web, registry, protection.http);
+            checkWebSockets(web.replace("http:", "ws:"), protection.http);
+            if (protection.http == Result.CLOSED || protection.http == Result.ASKED_TO_LOG_IN) {
+                List<String> ofRegistry = new RegistryApi(null, 0, () -> "").routes();
+                checkRefused(web, routes, protection.http);
+                checkRefused(web, ofRegistry, protection.http);
+                checkRefused(registry, ofRegistry, protection.http);
+            }
+            assertThat(node.ports().containsKey("CONTROLLER"))
+                    .isEqualTo(protection.isOpen() || protection == Protection.RULES);
+            assertThat(new Ports(config).describe(node.ports()))
+                    .hasSize(node.ports().size() + 1)
+                    .filteredOn(line -> line.contains("closed"))
+                    .hasSize(protection.http == Result.CLOSED ? 2 : 0);
+        } finally {
+            BrokerFixture.await(node.stop());
+        }
+
+        settings.put("listeners", "CLIENT://127.0.0.1:19092");
+        settings.put("controller.quorum.voters", "1@localhost:19093,2@localhost:19095");
+        Ports withoutSecret = new Ports(load(defaults, variables, settings));
+        if (protection.isOpen()) {
+            assertThatCode(withoutSecret::check).doesNotThrowAnyException();
+        } else {
+            assertThatThrownBy(withoutSecret::check).hasMessageContainingAll("cluster.secret", "cluster.tls=off");
+        }
+    }
+
+    private static void checkProbes(String web, Result result) throws Exception {
+        assertThat(Http.get(web + "/healthz").statusCode()).isEqualTo(200);
+        assertThat(Http.get(web + "/readyz").statusCode()).isEqualTo(200);
+        assertThat(Http.get(web + "/metrics").statusCode()).isEqualTo(result == Result.CLOSED ? 200 : status(result));
+    }
+
+    private static int status(Result result) {
+        return switch (result) {
+            case SERVED -> 200;
+            case ASKED_TO_LOG_IN -> 401;
+            case DENIED_BY_ACLS, CLOSED -> 403;
+        };
+    }
+
+    private static void checkReadWriteAndAdminister(String web, String registry, Result result) throws Exception {
+        assertThat(List.of(
+                        send("POST", web + "/v1/admin/topics", "{'name':'orders'}"),
+                        send("POST", web + "/v1/topics/orders/records", "{'value':'v'}"),
+                        send("GET", web + "/v1/topics/orders/records?last=1", ""),
+                        send("PUT", registry + "/config", "{'compatibility':'FULL'}"),
+                        send("DELETE", web + "/v1/admin/topics/orders", "")))
+                .allSatisfy(it -> assertThat(it.statusCode() == 201 ? 200 : it.statusCode())
+                        .as(it.body())
+                        .isEqualTo(status(result)));
+    }
+
+    private static void checkRefused(String port, Collection<String> routes, Result result) throws Exception {
+        for (String route : routes) {
+            String[] words = route.split(" ", 2);
+            // A polling client logs in with its first frame, as on a WebSocket.
+            boolean logsInLater = result == Result.ASKED_TO_LOG_IN && words[1].equals("/v1/socket");
+            if (!logsInLater && !PUBLIC.matcher(words[1]).matches()) {
+                HttpResponse<String> response =
+                        send(words[0], port + words[1].replaceAll(":\\w+|\\*|\\{\\w*}", "1"), "");
+                assertThat(response.statusCode()).as(route).isEqualTo(status(result));
+                if (result == Result.CLOSED && !words[0].equals("HEAD")) {
+                    assertThat(response.body()).as(route).contains(SETTING);
+                }
+            }
+        }
+    }
+
+    private static void checkWebSockets(String base, Result result) throws Exception {
+        try (Socket page = Socket.open(Http.CLIENT, URI.create(base + "/v1/socket"), "tailrace.v1.json")) {
+            if (result == Result.CLOSED) {
+                assertThat(page.next().getString("text")).contains(SETTING);
+                assertThat(page.closed().get()).isEqualTo(4403);
+            } else {
+                page.send("{\"type\":\"hello\"}");
+                assertThat(page.next().getString("type"))
+                        .isEqualTo(result == Result.ASKED_TO_LOG_IN ? "err" : "welcome");
+            }
+        }
+        assertThat(TokenRulesIT.answersMetadata(URI.create(base + "/kafka"), "none"))
+                .isEqualTo(result == Result.SERVED || result == Result.DENIED_BY_ACLS);
+    }
+
+    @Test
+    void theHttpPortClosesWithTheLastListenerWithoutALogin(@TempDir Path dir) throws Exception {
+        String withLogin = "SASL_PLAINTEXT://127.0.0.1:0";
+        try (BrokerFixture node =
+                BrokerFixture.start(dir, "node.id", "1", "listeners", "PLAINTEXT://127.0.0.1:0," + withLogin)) {
+            String topics = node.web() + "v1/topics";
+            assertThat(Http.get(topics).statusCode()).isEqualTo(200);
+            try (Admin admin = node.admin()) {
+                AlterConfigOp change =
+                        new AlterConfigOp(new ConfigEntry("listeners", withLogin), AlterConfigOp.OpType.SET);
+                admin.incrementalAlterConfigs(
+                                Map.of(new ConfigResource(ConfigResource.Type.BROKER, "1"), List.of(change)))
+                        .all()
+                        .get();
+            }
+            Eventually.await()
+                    .untilAsserted(() -> assertThat(Http.get(topics).body()).contains(SETTING));
+        }
+    }
+
+    @Test
+    void aCertificateForTheKafkaListenerOpensTheHttpPortToo(@TempDir Path dir) throws Exception {
+        KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
+        char[] password = Certificates.PASSWORD.toCharArray();
+        keys.init(KeyStore.getInstance(identity.toFile(), password), password);
+        try (BrokerFixture node = BrokerFixture.start(
+                dir,
+                "listeners",
+                "SSL://127.0.0.1:0",
+                "http.security.protocol",
+                "ssl",
+                "ssl.client.auth",
+                "requested",
+                "listener.name.ssl.ssl.client.auth",
+                "required",
+                "ssl.keystore.location",
+                identity.toString(),
+                "ssl.keystore.password",
+                Certificates.PASSWORD,
+                "ssl.truststore.location",
+                identity.toString(),
+                "ssl.truststore.password",
+                Certificates.PASSWORD)) {
+            HttpRequest request = HttpRequest.newBuilder(
+                            URI.create("https://127.0.0.1:" + node.httpPort() + "/v1/topics"))
+                    .build();
+            for (boolean hasCertificate : List.of(true, false)) {
+                SSLContext tls = SSLContext.getInstance("TLS");
+                tls.init(
+                        hasCertificate ? keys.getKeyManagers() : null,
+                        InsecureTrustManagerFactory.INSTANCE.getTrustManagers(),
+                        null);
+                try (HttpClient client = HttpClient.newBuilder().sslContext(tls).build()) {
+                    assertThat(client.send(request, HttpResponse.BodyHandlers.ofString())
+                                    .statusCode())
+                            .isEqualTo(hasCertificate ? 200 : 403);
+                }
+            }
+        }
+    }
+
+    private static HttpResponse<String> send(String method, String url, String json) throws Exception {
+        return Http.send(HttpRequest.newBuilder(URI.create(url))
+                .header("content-type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(json.replace('\'', '"'))));
+    }
+
+    private static Map<String, String> settings(Defaults defaults, Protection protection, Path dir) {
+        String host = defaults == Defaults.ARCHIVE ? "localhost" : "0.0.0.0";
+        Map<String, String> settings = new HashMap<>(Map.of(
+                "node.id",
+                "1",
+                "log.dirs",
+                dir.toString(),
+                "log.dir.min.free.bytes",
+                "0",
+                "http.port",
+                "0",
+                "schema.registry.port",
+                "" + FreePorts.one(),
+                "listeners",
+                "CLIENT://" + host + ":0,CONTROLLER://" + host + ":0",
+                "controller.listener.names",
+                "CONTROLLER",
+                "listener.security.protocol.map",
+                "CLIENT:" + protection.protocol + ",CONTROLLER:" + protection.protocol.replace("SASL_", ""),
+                "ssl.keystore.location",
+                identity.toString(),
+                "ssl.keystore.password",
+                Certificates.PASSWORD));
+        Pattern.compile("(\\S+)=(\\S+)")
+                .matcher(protection.settings)
+                .results()
+                .forEach(it -> settings.put(it.group(1), it.group(2)));
+        return settings;
+    }
+
+    private static BrokerConfig load(Defaults defaults, Map<String, String> variables, Map<String, String> settings) {
+        String file = defaults == Defaults.ARCHIVE ? "conf/tailrace.properties" : "conf/container/tailrace.properties";
+        return new ConfigLoader()
+                .file(Golden.REPOSITORY.resolve(file))
+                .environment(variables)
+                .overrides(settings)
+                .load();
+    }
+
+    /** Returns the variables that concern ports, without those that make the node part of a cluster. */
+    private static Map<String, String> variables(Defaults defaults) throws Exception {
+        String text = defaults == Defaults.ARCHIVE
+                ? ""
+                : Files.readString(Golden.REPOSITORY.resolve("conf/container/Dockerfile"));
+        Map<String, String> variables = new HashMap<>();
+        Pattern.compile("(TAILRACE_(?:KAFKA_VARIABLES|HTTP_\\w+|CLUSTER_TLS))(?:=|[\",\\s]+value[\":\\s]+)([\\w.]+)")
+                .matcher(defaults == Defaults.CHART ? text + chart() : text)
+                .results()
+                .forEach(it -> variables.put(it.group(1), it.group(2)));
+        assertThat(variables).hasSizeGreaterThanOrEqualTo(defaults == Defaults.CHART ? 2 : 0);
+        return variables;
+    }
+
+    /** Without Helm, the plain manifest stands in for the chart. */
+    private static String chart() throws Exception {
+        Path kubernetes = Golden.REPOSITORY.resolve("conf/kubernetes");
+        try {
+            Process helm = new ProcessBuilder(
+                            "helm",
+                            "template",
+                            "tailrace",
+                            kubernetes.resolve("helm").toString())
+                    .redirectErrorStream(true)
+                    .start();
+            String text = new String(helm.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertThat(helm.waitFor()).as(text).isZero();
+            return text;
+        } catch (IOException noHelm) {
+            return Files.readString(kubernetes.resolve("tailrace.yaml"));
+        }
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.config;
+
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * The hosts of this node at which the HTTP ports serve callers. Unless the operator has chosen how HTTP clients log in,
+ * these are the hosts of the Kafka listeners that would serve the same caller. An empty host means every interface.
+ *
+ * @param forAll the hosts for any caller
+ * @param forCertificates further hosts for callers with a trusted certificate
+ */
+public record HttpReach(List<String> forAll, List<String> forCertificates) {
+    /** The advice for callers that are not served. */
+    public static final String ADVICE =
+            "set http.authentication=basic to let users log in, or http.authentication=none to serve all callers";
+
+    private static final List<String> EVERYWHERE = List.of("");
+
+    /** @param inContainer whether {@code http.host} may be a default of the image or the chart */
+    static HttpReach from(
+            Settings settings, ListenerAddress http, List<ListenerAddress> listeners, boolean inContainer) {
+        List<String> anonymous = hosts(settings, listeners, LoginTerms::admitsAnonymous);
+        // A node with logins has http.host for probes and metrics too, so there it proves no intent.
+        boolean isOpenedByHost = !inContainer && anonymous.size() == listeners.size();
+        boolean isChosen = settings.peek(HttpConfig.AUTHENTICATION.name())
+                .filter(value -> !value.equalsIgnoreCase(HttpConfig.AUTO))
+                .isPresent();
+        if (isOpenedByHost || isChosen) {
+            return new HttpReach(EVERYWHERE, List.of());
+        }
+        List<String> trust = LoginTerms.of(settings, http).trust();
+        if (trust.isEmpty()) {
+            return new HttpReach(anonymous, List.of());
+        }
+        return new HttpReach(
+                anonymous,
+                settings.peek("listener.name.http." + TlsConfig.CLIENT_AUTH.name())
+                                .isPresent()
+                        ? EVERYWHERE
+                        : hosts(
+                                settings,
+                                listeners,
+                                it -> it.sasl().isEmpty() && it.trust().equals(trust)));
+    }
+
+    private static List<String> hosts(Settings settings, List<ListenerAddress> listeners, Predicate<LoginTerms> test) {
+        return listeners.stream()
+                .filter(it -> test.test(LoginTerms.of(settings, it)))
+                .map(ListenerAddress::host)
+                .toList();
+    }
+}
