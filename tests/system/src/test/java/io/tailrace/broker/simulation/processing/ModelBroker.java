@@ -54,7 +54,7 @@ final class ModelBroker {
         this.script = script;
         this.contract = contract;
         random = scheduler.newRandom();
-        group = new ModelGroup(scheduler, contract, script.partitions);
+        group = new ModelGroup(scheduler, contract, script.partitions, script.maxMetadataChars);
         writes = new ModelWrites(scheduler, script, contract, group);
         shares = new ModelShares(script, contract);
     }

@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class ModelGroup {
 
     private static final long SESSION_MS = 45_000;
-    private static final int MAX_METADATA_CHARS = 4_096;
+    
 
     private static final class Seat {
         int host;
@@ -38,9 +38,11 @@ final class ModelGroup {
     private final Seat[] owners;
     private final long[] offsets;
     private final String[] metadata;
-    private int epoch;
+    private final int maxMetadataChars;
+private int epoch;
 
-    ModelGroup(Scheduler scheduler, Contract contract, int partitions) {
+    ModelGroup(Scheduler scheduler, Contract contract, int partitions, int maxMetadataChars) {
+this.maxMetadataChars = maxMetadataChars;
         this.scheduler = scheduler;
         this.contract = contract;
         owners = new Seat[partitions];
@@ -121,12 +123,13 @@ final class ModelGroup {
     }
 
     ApiMessage commit(OffsetCommitRequestData request) {
-        Errors error = check(request.memberId(), request.generationIdOrMemberEpoch());
+        Errors memberError = check(request.memberId(), request.generationIdOrMemberEpoch());
         var topic = new OffsetCommitResponseData.OffsetCommitResponseTopic()
                 .setName(ModelBroker.INPUT)
                 .setTopicId(ModelBroker.id(ModelBroker.INPUT));
         for (var partition : request.topics().get(0).partitions()) {
-            if (error == Errors.NONE) {
+            Errors error = partition.committedMetadata().length() > maxMetadataChars ? Errors.OFFSET_METADATA_TOO_LARGE : memberError;
+if (error == Errors.NONE) {
                 store(partition.partitionIndex(), partition.committedOffset(), partition.committedMetadata());
             }
             topic.partitions()
@@ -138,9 +141,8 @@ final class ModelGroup {
     }
 
     void store(int partition, long offset, String text) {
-        if (text.length() > MAX_METADATA_CHARS || offset < offsets[partition]) {
-            scheduler.violation("BAD_COMMIT: offset " + offset + " after " + offsets[partition] + ", with "
-                    + text.length() + " characters");
+        if ( offset < offsets[partition]) {
+            scheduler.violation("BAD_COMMIT: offset " + offset + " after " + offsets[partition] );
         }
         contract.committed(partition, offsets[partition], offset);
         offsets[partition] = offset;
