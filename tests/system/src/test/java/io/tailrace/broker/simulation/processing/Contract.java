@@ -52,7 +52,8 @@ final class Contract {
     void finished(int host, Input input) {
         Result earlier = results.put(input.id(), new Result(host, scheduler.nowMs()));
         // A broker with a lower limit for metadata costs repeats, and must cost nothing else.
-if (earlier != null && script.maxMetadataChars == Script.DEFAULT_METADATA_CHARS
+        if (earlier != null
+                && script.maxMetadataChars == Script.DEFAULT_METADATA_CHARS
                 && (script.mode == Mode.TRANSACTIONS
                         || earlier.atMs() < failedAtMs.getOrDefault(earlier.host(), Long.MAX_VALUE) - COMMIT_MS)) {
             scheduler.violation("REPEATED: " + input + " after " + earlier);

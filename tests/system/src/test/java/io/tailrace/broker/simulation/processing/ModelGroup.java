@@ -21,7 +21,6 @@ import org.apache.kafka.common.protocol.Errors;
 final class ModelGroup {
 
     private static final long SESSION_MS = 45_000;
-    
 
     private static final class Seat {
         int host;
@@ -39,10 +38,10 @@ final class ModelGroup {
     private final long[] offsets;
     private final String[] metadata;
     private final int maxMetadataChars;
-private int epoch;
+    private int epoch;
 
     ModelGroup(Scheduler scheduler, Contract contract, int partitions, int maxMetadataChars) {
-this.maxMetadataChars = maxMetadataChars;
+        this.maxMetadataChars = maxMetadataChars;
         this.scheduler = scheduler;
         this.contract = contract;
         owners = new Seat[partitions];
@@ -128,8 +127,10 @@ this.maxMetadataChars = maxMetadataChars;
                 .setName(ModelBroker.INPUT)
                 .setTopicId(ModelBroker.id(ModelBroker.INPUT));
         for (var partition : request.topics().get(0).partitions()) {
-            Errors error = partition.committedMetadata().length() > maxMetadataChars ? Errors.OFFSET_METADATA_TOO_LARGE : memberError;
-if (error == Errors.NONE) {
+            Errors error = partition.committedMetadata().length() > maxMetadataChars
+                    ? Errors.OFFSET_METADATA_TOO_LARGE
+                    : memberError;
+            if (error == Errors.NONE) {
                 store(partition.partitionIndex(), partition.committedOffset(), partition.committedMetadata());
             }
             topic.partitions()
@@ -141,8 +142,8 @@ if (error == Errors.NONE) {
     }
 
     void store(int partition, long offset, String text) {
-        if ( offset < offsets[partition]) {
-            scheduler.violation("BAD_COMMIT: offset " + offset + " after " + offsets[partition] );
+        if (offset < offsets[partition]) {
+            scheduler.violation("BAD_COMMIT: offset " + offset + " after " + offsets[partition]);
         }
         contract.committed(partition, offsets[partition], offset);
         offsets[partition] = offset;

@@ -64,7 +64,7 @@ final class Script {
             Integer previous) {}
 
     static final int TIMEOUT_MS = 1_000;
-static final int DEFAULT_METADATA_CHARS = 4_096;
+    static final int DEFAULT_METADATA_CHARS = 4_096;
 
     final Mode mode;
     final Theme theme;
@@ -74,7 +74,7 @@ static final int DEFAULT_METADATA_CHARS = 4_096;
     final int batchSize;
     final int maxBufferedBytes;
     final int maxRecordBytes;
-final int maxMetadataChars;
+    final int maxMetadataChars;
     final List<Input> inputs = new ArrayList<>();
     final List<List<Input>> logs = new ArrayList<>();
 
@@ -96,8 +96,10 @@ final int maxMetadataChars;
         boolean isFullSize = isLarge && seed % 500 == 20;
         maxBufferedBytes = isLarge && !isFullSize ? random.nextInt(100_000, 200_000) : 32 << 20;
         maxRecordBytes = isFullSize ? 200_000 : isLarge ? 6_000 : 40;
-        maxMetadataChars = seed % 13 == 0 && !isLong && (mode == Mode.RECORDS || mode == Mode.BATCHES) ? 24 : DEFAULT_METADATA_CHARS;
-draw(isLong ? 36_000 : isFullSize ? 800 : random.nextInt(80, 300), random);
+        maxMetadataChars = seed % 13 == 0 && !isLong && (mode == Mode.RECORDS || mode == Mode.BATCHES)
+                ? 24
+                : DEFAULT_METADATA_CHARS;
+        draw(isLong ? 36_000 : isFullSize ? 800 : random.nextInt(80, 300), random);
     }
 
     private void draw(int count, SplittableRandom random) {
