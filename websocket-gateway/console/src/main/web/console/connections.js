@@ -73,7 +73,7 @@ function row(it, reload) {
   return h('tr', { 'data-id': `${it.node} ${it.since} ${it.user}` },
     h('td', { class: 'clip', title: it.principal }, it.user ? visible(it.user) : h('span', { class: 'muted' }, 'anonymous')),
     h('td', null, it.subscriptions.map(subscription), more > 0 && h('div', { class: 'muted' }, `${count(more)} not shown`), it.subscriptionCount === 0 && h('span', { class: 'muted' }, 'nothing')),
-    [it.host, it.node, it.transport === 'sse' ? 'event stream' : 'WebSocket', time(it.since)].map((text) => h('td', { class: 'minor' }, text)),
+    [it.host, it.node, it.transport === 'sse' ? 'event stream' : it.transport === 'polling' ? 'long polling' : 'WebSocket', time(it.since)].map((text) => h('td', { class: 'minor' }, text)),
     h('td', { class: 'number' }, it.user !== '' && may('alter') && button('Disconnect', { kind: 'quiet small', 'aria-label': `Disconnect ${it.user}`, onclick: () => disconnect(it, reload) })));
 }
 

@@ -39,6 +39,7 @@ import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.subscription.EndUsers;
+import io.tailrace.gateway.table.Tables;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.DeploymentOptions;
@@ -87,9 +88,9 @@ final class GatewayDeployment {
     }
 
     /** The parts that read logs in the background, and must stop before the shards. */
-    private record Followers(KeyIndexes keys, Revocations revocations, DurableStreams streams) {
+    private record Followers(KeyIndexes keys, Tables tables, Revocations revocations, DurableStreams streams) {
         Future<Void> close() {
-            revocations.close();
+            revocations.close(); tables.close();
             return streams.close().eventually(keys::close);
         }
     }
@@ -141,7 +142,8 @@ final class GatewayDeployment {
                 topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
         DurableStreams streams =
                 startStreams(logs, configs, metadata, keys, telling.gateway().durableStreams());
-        followers.set(new Followers(keys, revocations, streams));
+        Tables tables = tables(logs, metadata, configs);
+followers.set(new Followers(keys, tables, revocations, streams));
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
                 revocations,
@@ -158,7 +160,7 @@ final class GatewayDeployment {
                 GatewayVerticle.sessions(),
                 new TailReaders(config.node().shards()),
                 new RecentReads(configs),
-                keys,
+                keys, tables,
                 streams,
                 users,
                 (loop, context) -> kafkaLoop(kafka.open(loop, context)),
@@ -187,7 +189,11 @@ final class GatewayDeployment {
                 .recover(failure -> withoutIt(http, failure));
     }
 
-    /** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */
+    private Tables tables(LogShards logs, MetadataView metadata, Function<TopicImage, LogConfig> configs) {
+return new Tables(vertx, logs, metadata, topic -> configs.apply(topic).compaction().deleteRetentionMs(), Runtime.getRuntime().maxMemory() / 4);
+}
+
+/** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */
     private DurableStreams startStreams(
             LogShards logs,
             Function<TopicImage, LogConfig> configs,

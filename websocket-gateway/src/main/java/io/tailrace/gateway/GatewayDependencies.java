@@ -18,6 +18,7 @@ import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;
 import io.tailrace.gateway.subscription.EndUsers;
 import io.tailrace.gateway.subscription.GatewayMetrics;
+import io.tailrace.gateway.table.Tables;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;
@@ -42,7 +43,7 @@ public record GatewayDependencies(
         PublishSessions sessions,
         TailReaders tails,
         RecentReads recentReads,
-        KeyIndexes keys,
+        KeyIndexes keys, Tables tables,
         DurableStreams streams,
         EndUsers users,
         KafkaSockets kafka,

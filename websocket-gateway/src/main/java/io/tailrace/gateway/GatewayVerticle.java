@@ -70,7 +70,7 @@ public final class GatewayVerticle extends VerticleBase {
                 reads,
                 new LogSearch(deps.logs(), deps.keys(), pool),
                 new Tails(deps.tails(), deps.logs(), pool, later),
-                new Publisher(deps.logs()),
+                deps.tables(), new Publisher(deps.logs()),
                 new Growth(context, deps.metadata()),
                 deps.apis(),
                 deps.users(),

@@ -127,7 +127,8 @@ public final class TokenRulesIT {
         put(rules, PUBLIC, "GET,HEAD", "/react.js /react.d.ts /vue.js /vue.d.ts");
         put(rules, VALID, "GET,HEAD", "/ /console/:file /console/:version/ /openapi.json /asyncapi.json /v1/topics");
         put(rules, VALID, "GET", "/login /logout /rest/api/producerMsg"); // this node has them turned off
-        put(rules, VALID, "HEAD", "/v1/topics/:topic/records"); // only checks the login
+        put(rules, PUBLIC, "POST", "/v1/socket"); // as on a WebSocket, the rules of the frames apply
+put(rules, VALID, "HEAD", "/v1/topics/:topic/records"); // only checks the login
         put(rules, READ_SOME, "GET", "/v1/topics/:topic/records");
         put(rules, READ_SOME, "POST", "/v1/topics/:topic/search");
         put(rules, READ_KEY, "GET,HEAD", "/v1/topics/:topic/value /v1/topics/:topic/presence");
@@ -227,7 +228,8 @@ public final class TokenRulesIT {
     /** @param text a frame that the server answers, or rejects before it answers the following ping */
     private record FrameRule(Class<?> type, Set<Kind> allowed, String text, String answer) {}
 
-    private static final String SUB = "'type':'sub','id':1,'topic':'news'";
+    private static final String TABLE = "'type':'table','id':1,'topic':'news','credit':{'records':1,'bytes':1}";
+private static final String SUB = "'type':'sub','id':1,'topic':'news'";
 
     /** Frames without a topic act only on subscriptions of the connection, and it has none here. */
     private static final List<FrameRule> FRAMES = List.of(
@@ -235,7 +237,9 @@ public final class TokenRulesIT {
             new FrameRule(ClientFrame.Ping.class, VALID, "'type':'ping'", "pong"),
             new FrameRule(ClientFrame.Subscribe.class, READ_SOME, SUB, "subbed"),
             new FrameRule(ClientFrame.Subscribe.class, READ_KEY, SUB + ",'filter':{'key':'k'},'presence':{}", "subbed"),
-            new FrameRule(ClientFrame.Subscribe.class, READ_ALL, SUB + ",'format':'batches'", "subbed"),
+            new FrameRule(ClientFrame.OpenTable.class, READ_SOME, TABLE, "rows"),
+new FrameRule(ClientFrame.OpenTable.class, READ_KEY, TABLE + ",'filter':{'key':'k'}", "rows"),
+new FrameRule(ClientFrame.Subscribe.class, READ_ALL, SUB + ",'format':'batches'", "subbed"),
             new FrameRule(ClientFrame.Subscribe.class, JOIN, SUB + ",'group':'pages-1'", "subbed"),
             new FrameRule(
                     ClientFrame.Share.class, JOIN, "'type':'share','id':1,'topic':'news','group':'pages-2'", "subbed"),

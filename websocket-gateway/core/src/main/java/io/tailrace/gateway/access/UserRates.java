@@ -19,7 +19,7 @@ public final class UserRates {
     private int purgeSize = MIN_PURGE_SIZE;
 
     /**
-     * Charges records or signals to the client's rate limit. Returns how many milliseconds the client must wait before
+     * Charges records to the client's rate limit. Returns how many milliseconds the client must wait before
      * it sends more.
      */
     public long charge(Visitor visitor, int count, long nowNs) {
@@ -27,7 +27,20 @@ public final class UserRates {
         return rate == 0 ? 0 : charge(visitor.identity(), TimeUnit.SECONDS.toNanos(count) / rate, nowNs);
     }
 
-    private synchronized long charge(String user, long costNs, long nowNs) {
+    /** The messages that are not stored. Each kind has an allowance of its own, so that it never delays records. */
+public enum Transient { SIGNAL, PRESENCE_UPDATE }
+
+/** Charges one message and returns true, unless it would exceed the client's rate. */
+public boolean tryCharge(Visitor visitor, Transient kind, long nowNs) {
+int rate = visitor.token().map(Token::rate).orElse(0);
+return rate == 0 || tryCharge(kind + " " + visitor.identity(), TimeUnit.SECONDS.toNanos(1) / rate, nowNs);
+}
+
+private synchronized boolean tryCharge(String account, long costNs, long nowNs) {
+return fullAtNs.getOrDefault(account, nowNs) - nowNs + costNs <= BURST_NS && charge(account, costNs, nowNs) == 0;
+}
+
+private synchronized long charge(String user, long costNs, long nowNs) {
         if (fullAtNs.size() >= purgeSize) {
             fullAtNs.values().removeIf(at -> at - nowNs <= 0);
             purgeSize = Math.max(MIN_PURGE_SIZE, 2 * fullAtNs.size());

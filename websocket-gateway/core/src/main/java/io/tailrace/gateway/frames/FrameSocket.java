@@ -32,6 +32,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,14 +42,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Belongs to the socket's event loop. It calls its listener on the given Vert.x context of that event loop.
  */
-public final class FrameSocket extends ChannelInboundHandlerAdapter {
+public final class FrameSocket extends ChannelInboundHandlerAdapter implements Transport {
 
     public static final int NORMAL = 1000;
     public static final int PROTOCOL_ERROR = 1002;
     public static final int GOING_AWAY = 1001;
     public static final int UNSUPPORTED = 1003;
-    static final int BAD_DATA = 1007;
-    static final int TOO_BIG = 1009;
+    public static final int BAD_DATA = 1007;
+    public static final int TOO_BIG = 1009;
     public static final int RESTART = 1012;
 
     /** How long to wait for the peer's close frame. */
@@ -80,6 +81,9 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
     private boolean begunIsPacked;
     private boolean closing;
 
+/** Whether the current read of the socket has completed a message or a control frame. */
+private boolean hasReadMessage;
+
     /** Receives the events of a socket. */
     public interface Listener {
 
@@ -90,6 +94,9 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
         default void onBinary(byte[] bytes) {}
 
         default void onPong(ByteBuf content) {}
+
+/** Called when bytes have arrived that complete no message. */
+default void onPartialMessage() {}
 
         /** The client has sent a close frame. Called before {@link #onClosing}. @param status of the frame, or -1 */
         default void onGoodbye(int status) {}
@@ -159,16 +166,24 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
     }
 
     /** Counts the socket towards an end user's share of the memory. Returns false if that share has no room. */
-    public boolean tryAssign(String user) {
+    @Override
+public boolean tryAssign(String user) {
         return ConnectionMemory.tryAssign(channel.channel(), user);
     }
 
-    /** Whether the peer accepts compressed messages. */
+    @Override
+public String name() { return "websocket"; }
+
+@Override
+public FrameWriter writer(SocketFlusher flusher, boolean binary, Runnable onDrained, BooleanSupplier mayWrite) { return new SocketWriter(this, flusher, binary, onDrained, mayWrite); }
+
+/** Whether the peer accepts compressed messages. */
     boolean takesPacked() {
         return inflate != null;
     }
 
-    public void listen(Listener receiver) {
+    @Override
+public void listen(Listener receiver) {
         listener = receiver;
     }
 
@@ -178,20 +193,24 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
     }
 
     /** Whether the socket is closing or closed, so that nothing may be written. */
-    public boolean isClosed() {
+    @Override
+public boolean isClosed() {
         return closing || !channel.channel().isActive();
     }
 
     /** Stops reading until {@link #resume}. Messages that were already read still reach the listener. */
-    public void pause() {
+    @Override
+public void pause() {
         channel.channel().config().setAutoRead(false);
     }
 
-    public void resume() {
+    @Override
+public void resume() {
         channel.channel().config().setAutoRead(true);
     }
 
-    public void close(int status, String reason) {
+    @Override
+public void close(int status, String reason) {
         if (!isClosed()) {
             listener.onClosing();
             closing = true;
@@ -214,14 +233,21 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext same, Object message) {
         try {
             if (message instanceof WebSocketFrame frame) {
-                context.dispatch(frame, this::onFrame);
+                hasReadMessage |= frame.isFinalFragment();
+context.dispatch(frame, this::onFrame);
             }
         } finally {
             ReferenceCountUtil.release(message);
         }
     }
 
-    private void onFrame(WebSocketFrame frame) {
+    @Override
+public void channelReadComplete(ChannelHandlerContext same) {
+if (!hasReadMessage && !closing) { context.dispatch(read -> listener.onPartialMessage()); }
+hasReadMessage = false;
+}
+
+private void onFrame(WebSocketFrame frame) {
         if (isOutOfOrder(frame)) {
             close(PROTOCOL_ERROR, "a reserved bit is set");
         } else if (frame instanceof CloseWebSocketFrame close) {

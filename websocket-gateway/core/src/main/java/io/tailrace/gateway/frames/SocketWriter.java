@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Belongs to the socket's event loop.
  */
-public final class SocketWriter {
+public final class SocketWriter implements FrameWriter {
 
     private static final int FINAL = 0x80;
 
@@ -187,11 +187,13 @@ public final class SocketWriter {
      * Returns true if the socket cannot take further messages without queueing them. {@code onDrained} runs when it can
      * again.
      */
-    public boolean isFull() {
+    @Override
+public boolean isFull() {
         return rest != null || !channel.channel().isWritable();
     }
 
-    public void send(ServerFrame frame) {
+    @Override
+public void send(ServerFrame frame) {
         byte[] bytes = binary ? BinaryFrames.bytes(frame) : null;
         if (bytes != null) {
             send(new Message(BINARY, bytes, Unpooled.EMPTY_BUFFER));
@@ -205,13 +207,15 @@ public final class SocketWriter {
      * Returns the first bytes of a data message for this subscription id. Callers must not modify the array, because it
      * is shared between sockets.
      */
-    public byte[] dataHead(long id) {
+    @Override
+public byte[] dataHead(long id) {
         byte[][] first = binary ? BINARY_HEADS : JSON_HEADS;
         return id >= 0 && id < first.length ? first[(int) id] : dataHead(binary, id);
     }
 
     /** Like {@link #dataHead}, but encoded as the first block of a DEFLATE stream, for {@link #sendPacked}. */
-    public byte[] packedDataHead(long id) {
+    @Override
+public byte[] packedDataHead(long id) {
         byte[][] first = binary ? PACKED_BINARY_HEADS : PACKED_JSON_HEADS;
         return id >= 0 && id < first.length ? first[(int) id] : Deflate.stored(dataHead(binary, id));
     }
@@ -238,7 +242,8 @@ public final class SocketWriter {
      * Returns the {@link View} for a subscription on this socket: the given filter, with the socket's encoding and
      * compression.
      */
-    public View view(Filter filter) {
+    @Override
+public View view(Filter filter) {
         return new View(binary ? Encoding.BINARY_FRAME : Encoding.JSON_FRAME, filter, socket.takesPacked());
     }
 
@@ -246,16 +251,21 @@ public final class SocketWriter {
      * Sends records as one message that consists of {@code head} followed by {@code body}. The body is shared with
      * other sockets.
      */
-    public void send(byte[] head, Buffer body) {
+    @Override
+public void send(byte[] head, Buffer body) {
         send(new Message(binary ? BINARY : TEXT, head, ((BufferInternal) body).getByteBuf()));
     }
 
     /** Like {@link #send(byte[], Buffer)}, where both parts are pieces of a DEFLATE stream. */
-    public void sendPacked(byte[] head, Buffer body) {
+    @Override
+public void sendPacked(byte[] head, Buffer body) {
         send(new Message(PACKED | (binary ? BINARY : TEXT), head, ((BufferInternal) body).getByteBuf()));
     }
 
-    private void send(Message message) {
+    @Override
+public void sendText(byte[] head, Buffer body) { send(new Message(socket.takesPacked() ? PACKED | TEXT : TEXT, head, ((BufferInternal) body).getByteBuf())); }
+
+private void send(Message message) {
         if (!mayWrite.getAsBoolean()) {
             return;
         }
@@ -303,7 +313,8 @@ public final class SocketWriter {
     }
 
     /** Sends the queued messages now instead of in the next combined write, because the socket is about to close. */
-    public void hurry() {
+    @Override
+public void hurry() {
         leave();
     }
 
@@ -344,7 +355,8 @@ public final class SocketWriter {
     }
 
     /** Resumes sending when the socket has become writable again. */
-    public void onWritable() {
+    @Override
+public void onWritable() {
         if (!mayWrite.getAsBoolean()) {
             return;
         }
@@ -360,7 +372,8 @@ public final class SocketWriter {
     }
 
     /** Sends a ping, which may go between the fragments of a message. */
-    public void ping() {
+    @Override
+public void ping() {
         gather(new Message(PING, NOTHING, Unpooled.EMPTY_BUFFER), 0);
     }
 
@@ -368,7 +381,8 @@ public final class SocketWriter {
      * Sends a ping after all earlier messages. The client's pong echoes the number, and so confirms that it has
      * received them.
      */
-    public void ping(long number) {
+    @Override
+public void ping(long number) {
         send(new Message(PING, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), Unpooled.EMPTY_BUFFER));
     }
 

@@ -292,7 +292,7 @@ public final class LogReads {
     }
 
     /** Reads the leader's log once. The caller must release the result's records. */
-    static Future<Read.Result> ask(
+    public static Future<Read.Result> ask(
             LogShards logs, PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
         return logs.ask(partition, read(partition, position, gate, deadlineMs, maxBytes))
                 .map(reply -> reply.results().get(0));
@@ -312,7 +312,7 @@ public final class LogReads {
     }
 
     /** If a read has failed at a damaged batch, has the replicas that may have served it check that batch, so that an intact one takes over. */
-    static void reportDamage(LogShards logs, PartitionKey partition, Position position, Throwable failure) {
+    public static void reportDamage(LogShards logs, PartitionKey partition, Position position, Throwable failure) {
         if (failure instanceof CorruptRecordException) {
             for (boolean isNearby : List.of(false, true)) {
                 Read read = read(partition, position, new ReadGate(1), 0, SHARED_BYTES)
@@ -354,7 +354,8 @@ public final class LogReads {
         };
     }
 
-    static ByteBuffer copyAndRelease(LogRead.Records records) {
+    /** Copies the records to the heap, which blocks, and releases them. */
+public static ByteBuffer copyAndRelease(LogRead.Records records) {
         return copyAndRelease(records, null);
     }
 
@@ -427,7 +428,10 @@ public final class LogReads {
      * Returns the start offset and the last stable offset of each partition, omitting those that are unavailable. Never
      * fails.
      */
-    public Future<List<Range>> ranges(TopicImage topic, List<Integer> partitions) {
+    public Future<List<Range>> ranges(TopicImage topic, List<Integer> partitions) { return ranges(logs, topic, partitions); }
+
+/** Like {@link #ranges(TopicImage, List)}, on any context. */
+public static Future<List<Range>> ranges(LogShards logs, TopicImage topic, List<Integer> partitions) {
         List<ListOffsets.Part> parts = new ArrayList<>();
         for (int partition : partitions) {
             PartitionKey key = PartitionKey.of(topic, partition);

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * Charges the unsent bytes of one client to the budget, and evicts the client if it has stalled while memory is scarce.
  * It loses no record by that, because it resumes from its last position. Belongs to the client's event loop.
  */
-final class SendQueue {
+public final class SendQueue {
 
     static final long CHECK_MS = 1_000;
 
@@ -19,7 +19,7 @@ final class SendQueue {
     static final int STALLED_CHECKS = 2;
 
     /** A connection, or a response on it. */
-    interface Client {
+    public interface Client {
         long unsentBytes();
 
         /** Returns a number that changes when the client accepts bytes. */
@@ -37,14 +37,14 @@ final class SendQueue {
     private int idleChecks;
     private boolean isCheckScheduled;
 
-    SendQueue(GatewayMemory memory, ScheduledExecutorService loop, Client client) {
+    public SendQueue(GatewayMemory memory, ScheduledExecutorService loop, Client client) {
         this.memory = memory;
         this.loop = loop;
         this.client = client;
     }
 
     /** Adjusts the charge to the client's unsent bytes. */
-    void update() {
+    public void update() {
         long change = charge(client.unsentBytes());
         if (chargedBytes == 0) {
             idleChecks = 0;

@@ -52,7 +52,12 @@ public final class StreamMemory implements SendQueue.Client {
         return reservation == null ? null : new StreamMemory(request, context, reservation);
     }
 
-    /** Sets the task that runs when all bytes are sent after {@link #isFull} has returned true. */
+    /** Like {@link #tryOpen}, for a response that cannot be refused. */
+public static StreamMemory open(HttpServerRequest request, ContextInternal context) {
+return new StreamMemory(request, context, GatewayMemory.ofThisProcess().reserve(Use.CONNECTIONS, "", STREAM_BYTES));
+}
+
+/** Sets the task that runs when all bytes are sent after {@link #isFull} has returned true. */
     public void onDrained(Runnable task) {
         onDrained = task;
     }

@@ -19,7 +19,7 @@ public interface Connection {
     /**
      * The state of a connection.
      *
-     * @param transport {@code websocket} or {@code sse}
+     * @param transport {@code websocket}, {@code polling} or {@code sse}
      * @param sinceMs when it was opened, by the wall clock
      */
     record Description(String transport, long sinceMs, Stream<Subscription> subscriptions) {}

@@ -21,6 +21,7 @@ public sealed interface ServerFrame {
      *     token
      * @param nodes addresses of other nodes, which the client can try when this node is down
      * @param liveNodes the ids of the nodes that are not fenced, by which a client checks on a node that is silent
+     * @param user identifies the login and its end user, on all nodes
      * @param features the names of the protocol's optional features that this node supports
      */
     record Welcome(
@@ -31,11 +32,11 @@ public sealed interface ServerFrame {
             Optional<Long> expiresMs,
             List<String> nodes,
             List<Integer> liveNodes,
-            List<String> features)
+            String user, List<String> features)
             implements ServerFrame {
 
         public static final List<String> FEATURES =
-                List.of("keyPartitions", "keys", "last", "presence", "schemas", "signals", "value");
+                List.of("keyPartitions", "keys", "last", "presence", "schemas", "signals", "table", "value");
 
         /** Creates a welcome frame that announces all features of this version. */
         public Welcome(
@@ -45,8 +46,8 @@ public sealed interface ServerFrame {
                 Optional<Boolean> resumed,
                 Optional<Long> expiresMs,
                 List<String> nodes,
-                List<Integer> liveNodes) {
-            this(connection, node, limits, resumed, expiresMs, nodes, liveNodes, FEATURES);
+                List<Integer> liveNodes, String user) {
+            this(connection, node, limits, resumed, expiresMs, nodes, liveNodes, user, FEATURES);
         }
     }
 

@@ -6,6 +6,7 @@ import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
+import io.tailrace.gateway.table.Tables;
 import io.vertx.core.Vertx;
 
 /** The services that the subscriptions and publishers of one event loop share. */
@@ -13,7 +14,7 @@ public record EventLoopServices(
         Vertx vertx,
         LogReads reads,
         LogSearch search,
-        Tails tails,
+        Tails tails, Tables tables,
         Publisher publisher,
         Growth growth,
         KafkaApis apis,

@@ -5,7 +5,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.TailMember;
-import io.tailrace.gateway.presence.Connection;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An effect that completes at once would call the machine during its own step. So events wait until the effects of the
  * previous event are done.
  */
-public final class SubscriptionHost implements TailMember {
+public final class SubscriptionHost implements TailMember, Delivery {
 
     private static final long RETRY_MS = 100;
     private static final long MAX_RETRY_MS = 5_000;
@@ -50,6 +50,7 @@ public final class SubscriptionHost implements TailMember {
     private View view;
     private LogReads.Form form;
     private final Outlet outlet;
+private final GatewayMemory.Reservation memory;
     private final SubscriptionMachine<Buffer> machine;
 
     /** Events that arrived while effects were being performed; null if there are none. */
@@ -80,13 +81,9 @@ public final class SubscriptionHost implements TailMember {
      */
     private long reportedSum;
 
-    /** A subscription that gets every record without delay. */
-    public SubscriptionHost(EventLoopServices loop, TopicImage topic, View view, Credit credit, Outlet outlet) {
-        this(loop, topic, view, Pace.ALL, credit, outlet);
-    }
-
-    public SubscriptionHost(
-            EventLoopServices loop, TopicImage topic, View view, Pace pace, Credit credit, Outlet outlet) {
+    /** @param memory is released when the subscription ends */
+public SubscriptionHost(
+            EventLoopServices loop, TopicImage topic, View view, Pace pace, Credit credit, Outlet outlet, GatewayMemory.Reservation memory) { this.memory = memory;
         this.loop = loop;
         this.topic = topic;
         this.view = view;
@@ -105,9 +102,7 @@ public final class SubscriptionHost implements TailMember {
         loop.growth().add(topic.id(), this);
     }
 
-    public Connection.Subscription describe(String kind) {
-        return new Connection.Subscription(topic.name(), kind, view.filter());
-    }
+    
 
     void grow(int count) {
         if (count <= partitionCount) {
@@ -115,7 +110,8 @@ public final class SubscriptionHost implements TailMember {
         }
         Map<Integer, StartPoint> added = new TreeMap<>();
         followed.among(count).forEach(partition -> added.put(partition, new StartPoint.Earliest()));
-        followed.among(partitionCount).forEach(added::remove);
+        memory.resize(Delivery.heapBytes(view.filter(), added.size()));
+followed.among(partitionCount).forEach(added::remove);
         partitionCount = count;
         if (!added.isEmpty()) {
             on(new SubscriptionEvent.PartitionsAdded<>(added));
@@ -168,7 +164,8 @@ public final class SubscriptionHost implements TailMember {
      * Tells a subscriber with a filter how far the log has been scanned for it, if that has changed. Otherwise it would
      * resume at its last matching record, which retention may have deleted.
      */
-    public void reportPositions() {
+    @Override
+public void reportPositions() {
         if (left || !opened || view.filter().isAll() || outlet.isFull()) {
             return;
         }
@@ -189,16 +186,19 @@ public final class SubscriptionHost implements TailMember {
         return left;
     }
 
-    public String topic() {
+    @Override
+public String topic() {
         return topic.name();
     }
 
-    public Filter filter() {
+    @Override
+public Filter filter() {
         return view.filter();
     }
 
     /** Continues from the current positions with a filter that matches all that the current one does, and more. */
-    public void widen(Filter wider) {
+    @Override
+public void widen(Filter wider) {
         Map<Integer, Position> served = new TreeMap<>();
         for (int partition : machine.positions().keySet()) {
             Position position = loop.tails().served(this, key(partition), view);
@@ -207,7 +207,7 @@ public final class SubscriptionHost implements TailMember {
                 loop.tails().leave(this, key(partition), view);
             }
         }
-        view = view.with(wider);
+        view = view.with(wider); memory.resize(Delivery.heapBytes(wider, Math.max(1, machine.positions().size())));
         form = new LogReads.Form(view, form.latestPerKey());
         served.forEach(this::onTailMissed);
     }
@@ -222,11 +222,13 @@ public final class SubscriptionHost implements TailMember {
         on(new SubscriptionEvent.PartitionsRemoved<>(removed));
     }
 
-    public void addCredit(long records, long bytes) {
+    @Override
+public void addCredit(long records, long bytes) {
         on(new SubscriptionEvent.CreditAdded<>(records, bytes));
     }
 
-    public void socketDrained() {
+    @Override
+public void socketDrained() {
         releaseHeld();
         if (!isFull()) {
             on(new SubscriptionEvent.SocketDrained<>());
@@ -264,7 +266,8 @@ public final class SubscriptionHost implements TailMember {
         }
     }
 
-    public void close() {
+    @Override
+public void close() {
         leave();
         on(new SubscriptionEvent.Closed<>());
     }
@@ -378,7 +381,7 @@ public final class SubscriptionHost implements TailMember {
     private void leave() {
         releaseHeld();
         if (!left) {
-            left = true;
+            left = true; memory.close();
             loop.growth().remove(topic.id(), this);
             loop.metrics().subscriptions(opened ? -1 : 0);
             if (opened) {

@@ -47,7 +47,7 @@ public final class ClientFrames {
     private static final int MAX_LAST = 1_000;
 
     /** The maximum sampling interval. A longer one is reduced to it. */
-    private static final long MAX_PAUSE_MS = 3_600_000;
+    public static final long MAX_PAUSE_MS = 3_600_000;
 
     private ClientFrames() {}
 
@@ -63,7 +63,7 @@ public final class ClientFrames {
     /** Adds the frame's id or sequence number to the error, so that the client knows which request failed. */
     private static BadFrameException about(JsonFields fields, BadFrameException bad) {
         Object type = fields.any("type");
-        if (("sub".equals(type) || "share".equals(type) || "watch".equals(type))
+        if (("sub".equals(type) || "table".equals(type) || "share".equals(type) || "watch".equals(type))
                 && JsonFields.isNumber(fields.any("id"))) {
             return bad.ofSubscription(fields.number("id"));
         }
@@ -96,7 +96,8 @@ public final class ClientFrames {
                         "credit",
                         "decode",
                         "presence")));
-            case "watch" -> {
+            case "table" -> table(fields);
+case "watch" -> {
                 fields.only(Set.of("type", "id", "topic", "key", "signals"));
                 yield new ClientFrame.Watch(
                         fields.number("id"),
@@ -246,7 +247,15 @@ public final class ClientFrames {
                 fields.has("decode") ? Optional.of(fields.truth("decode")) : Optional.empty());
     }
 
-    /** Parses a subscriber's presence data, and returns it as JSON text. */
+    private static ClientFrame table(JsonFields fields) {
+fields.only(Set.of("type", "id", "topic", "partitions", "filter", "token", "everyMs", "credit", "decode"));
+JsonFields credit = fields.has("credit") ? fields.object("credit") : null;
+return new ClientFrame.OpenTable(fields.number("id"), fields.text("topic"), Partitions.of(partitions(fields).stream().sorted().toList()),
+Filters.of(fields.any("filter")), fields.has("token") ? fields.text("token") : "", Math.min(MAX_PAUSE_MS, fields.number("everyMs", 0)),
+credit == null ? 0 : credit.number("records"), credit == null ? 0 : credit.number("bytes"), !fields.has("decode") || fields.truth("decode"));
+}
+
+/** Parses a subscriber's presence data, and returns it as JSON text. */
     public static String presence(String text) {
         return presence(JsonFields.parse(text));
     }

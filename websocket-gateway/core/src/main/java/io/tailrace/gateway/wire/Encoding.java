@@ -166,7 +166,7 @@ public enum Encoding {
         return header.value() == null ? 0 : header.value().length;
     }
 
-    private static void whole(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
+    static void whole(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
         out.raw("{\"partition\":").number(partition).raw(",");
         fields(out, record, decoded, Integer.MAX_VALUE);
         out.raw("}");

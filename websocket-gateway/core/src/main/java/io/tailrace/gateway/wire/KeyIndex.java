@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread at a time may change it while another reads.
  */
-final class KeyIndex<T> {
+public final class KeyIndex<T> {
 
     private static final int[] NONE = {};
 
@@ -33,10 +33,10 @@ final class KeyIndex<T> {
     private volatile int[] lengths = NONE;
 
     /** An exact key or a prefix. */
-    record Entry(ByteBuffer text, boolean isWhole) {}
+    public record Entry(ByteBuffer text, boolean isWhole) {}
 
     /** Returns the entries under which a filter is indexed. Every matching record fits one of them. Empty if the filter allows any key. */
-    static List<Entry> entries(Filter filter) {
+    public static List<Entry> entries(Filter filter) {
         ByteBuffer key = filter.key();
         ByteBuffer beginning = filter.keyPrefix();
         KeyScope several = filter.keys();
@@ -60,18 +60,18 @@ final class KeyIndex<T> {
     }
 
     @Nullable
-    T get(Entry entry) {
+    public T get(Entry entry) {
         return (entry.isWhole ? whole : begun).get(entry.text);
     }
 
-    T computeIfAbsent(Entry entry, Function<ByteBuffer, T> make) {
+    public T computeIfAbsent(Entry entry, Function<ByteBuffer, T> make) {
         if (!entry.isWhole && !begun.containsKey(entry.text)) {
             count(entry.text.remaining(), 1);
         }
         return (entry.isWhole ? whole : begun).computeIfAbsent(entry.text, make);
     }
 
-    void remove(Entry entry) {
+    public void remove(Entry entry) {
         if (entry.isWhole) {
             whole.remove(entry.text);
         } else if (begun.remove(entry.text) != null) {
@@ -108,18 +108,18 @@ final class KeyIndex<T> {
 
     /** Returns the value for this exact key. */
     @Nullable
-    T of(ByteBuffer key) {
+    public T of(ByteBuffer key) {
         return whole.isEmpty() ? null : whole.get(key);
     }
 
     /** Returns the prefix lengths for {@link #of(ByteBuffer, int)}. Lengths beyond a key's own find nothing. */
-    int[] lengths() {
+    public int[] lengths() {
         return lengths;
     }
 
     /** Returns the value for this key's prefix of the given length. */
     @Nullable
-    T of(ByteBuffer key, int length) {
+    public T of(ByteBuffer key, int length) {
         return length > key.remaining() ? null : begun.get(key.slice(key.position(), length));
     }
 }

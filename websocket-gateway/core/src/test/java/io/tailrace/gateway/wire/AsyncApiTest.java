@@ -16,6 +16,7 @@ import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ServerFrame;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.InputStream;
@@ -50,7 +51,7 @@ final class AsyncApiTest {
     /** One at least of each kind. */
     private static final List<ServerFrame> TOLD = List.of(
             new ServerFrame.Welcome(
-                    "5e2d", 1, Limits.defaults(), Optional.of(true), Optional.empty(), List.of(), List.of()),
+                    "5e2d", 1, Limits.defaults(), Optional.of(true), Optional.empty(), List.of(), List.of(), "User:ada"),
             new ServerFrame.Welcome(
                     "5e2d",
                     1,
@@ -58,7 +59,7 @@ final class AsyncApiTest {
                     Optional.empty(),
                     Optional.of(1L),
                     List.of("ws://b:8080/v1/socket"),
-                    List.of(1, 2)),
+                    List.of(1, 2), "User:ada"),
             new ServerFrame.Subscribed(1, Map.of(0, TOKEN)),
             new ServerFrame.Assigned(1, 0, TOKEN),
             new ServerFrame.Advanced(1, Map.of(0, TOKEN)),
@@ -105,7 +106,7 @@ final class AsyncApiTest {
         assertThat(TOLD.stream().map(Object::getClass).collect(Collectors.toSet()))
                 .as("samples of every kind")
                 .containsExactlyInAnyOrder(ServerFrame.class.getPermittedSubclasses());
-        Set<String> told = new TreeSet<>(Set.of("data"));
+        Set<String> told = new TreeSet<>(Set.of("data", "rows"));
         for (ServerFrame frame : TOLD) {
             JsonObject json = new JsonObject(ServerFrames.text(frame));
             told.add(json.getString("type"));
@@ -137,6 +138,15 @@ final class AsyncApiTest {
     }
 
     @Test
+void describesRowsAsTheyAreSent() {
+View view = View.all(Encoding.JSON_FRAME);
+RowsWriter rows = new RowsWriter(view, new Credit.Grant(10, 1_000));
+MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(5, new byte[] {'a'}, new byte[] {'v'})).records().forEach(record -> rows.add(0, record));
+rows.remove(ByteBuffer.wrap(new byte[] {(byte) 0xFF}));
+assertFits(Buffer.buffer(RowsWriter.head(1, view)).appendBuffer(rows.take(true, "live", "-")).toJsonObject());
+}
+
+@Test
     void describesEveryFrameOfAClientWithEveryFieldAndNoOther() {
         Set<Class<?>> parsed = new java.util.HashSet<>();
         for (String name : messages("say")) {

@@ -8,6 +8,8 @@ import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.KeepAliveConnection;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.SubscriptionStart;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.StreamMemory;
 import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.session.Chunk;
@@ -21,8 +23,10 @@ import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ResumeToken;
+import io.tailrace.gateway.subscription.Delivery;
 import io.tailrace.gateway.subscription.Outlet;
 import io.tailrace.gateway.subscription.SubscriptionHost;
+import io.tailrace.gateway.subscription.TableSubscription;
 import io.tailrace.gateway.wire.Older;
 import io.tailrace.gateway.wire.ServerFrames;
 import io.tailrace.gateway.wire.View;
@@ -34,6 +38,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -48,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * partitions. Browsers return it as {@code Last-Event-ID} and continue there. If a connection breaks within a chunk,
  * the client gets that chunk again.
  */
-final class EventStream implements Outlet, KeepAliveConnection, Connection {
+final class EventStream implements Outlet, TableSubscription.Output, KeepAliveConnection, Connection {
 
     private static final int WRITE_QUEUE_BYTES = 256 * 1024;
 
@@ -78,7 +83,11 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
     /** The reader's entry in presence lists; empty if it is not listed. */
     private final Optional<Member> member;
 
-    private final SubscriptionHost host;
+    private final StreamMemory memory;
+
+/** Null until the stream has started. */
+private @Nullable Delivery delivery;
+
     private final Map<Integer, ResumeToken.Mark> marks = new TreeMap<>();
 
     /**
@@ -109,8 +118,7 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
             LoopDependencies shared,
             TopicImage topic,
             View view,
-            Pace pace,
-            Optional<Member> member) {
+            StreamMemory memory, Optional<Member> member) {
         this.member = member;
         this.topic = topic;
         this.view = view;
@@ -118,8 +126,7 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
         this.visitor = visitor;
         this.shared = shared;
         this.topicId = topic.id();
-        this.host = new SubscriptionHost(
-                shared.loop(), topic, view, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this);
+        this.memory = memory;
     }
 
     /**
@@ -127,8 +134,25 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
      *
      * @param keys the keys that the stream has, if the token opens fewer than the client asked for
      */
-    void start(From from, Partitions choice, @Nullable KeyScope keys) {
-        narrowedTo = keys;
+    void start(From from, Partitions choice, Pace pace, @Nullable KeyScope keys, GatewayMemory.Reservation reserved) { narrowedTo = keys;
+SubscriptionHost host = new SubscriptionHost(shared.loop(), topic, view, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this, reserved);
+begin(host);
+host.follow(choice); SubscriptionStart.open(shared, topic, choice.among(topic.partitions().size()), view, from, host);
+}
+
+/** Sets the response headers and opens a table. */
+void start(TableSubscription.Params params, GatewayMemory.Reservation reserved) {
+TableSubscription table = new TableSubscription(shared.loop(), shared.context(), params, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this, reserved);
+begin(table);
+write(COMMENT); // sends the headers while the table loads
+table.start();
+}
+
+private Delivery delivery() { return Objects.requireNonNull(delivery); }
+
+private void begin(Delivery opened) {
+delivery = opened;
+memory.onDrained(this::onDrained);
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
         response.setWriteQueueMaxSize(WRITE_QUEUE_BYTES);
         response.drainHandler(drained -> onDrained());
@@ -143,8 +167,7 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
         shared.loop().metrics().streams(1);
         shared.loop().users().audience().opened(shared.context(), this);
         member.ifPresent(shared.presence()::enter);
-        host.follow(choice);
-        SubscriptionStart.open(shared, topic, choice.among(topic.partitions().size()), view, from, host);
+        
     }
 
     @Override
@@ -154,14 +177,14 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
 
     @Override
     public Description describe() {
-        return new Description("sse", openedAtMs, Stream.of(host.describe("records")));
+        return new Description("sse", openedAtMs, Stream.of(delivery().describe("records")));
     }
 
     private void onDrained() {
         recheck();
         writeOn();
         if (!isFull()) {
-            host.socketDrained();
+            delivery().socketDrained();
         }
     }
 
@@ -176,7 +199,7 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
         shared.loop().metrics().streams(-1);
         shared.loop().users().audience().closed(shared.context(), this);
         member.ifPresent(it -> shared.presence().leave(it.id(), false));
-        host.close();
+        delivery().close(); memory.close();
     }
 
     @Override
@@ -248,8 +271,13 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
 
     @Override
     public void lost(String text) {
-        endWith(new JsonObject().put("text", text).put("code", ErrorCode.INTERNAL.text()));
-    }
+        refused(ErrorCode.INTERNAL, text); }
+
+@Override
+public void refused(ErrorCode code, String text) { endWith(new JsonObject().put("text", text).put("code", code.text())); }
+
+@Override
+public void rows(Buffer body) { recheck(); write(body); }
 
     private void endWith(JsonObject reason) {
         event("gone", reason);
@@ -259,7 +287,7 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
 
     @Override
     public boolean isFull() {
-        return isOver() || !unwritten.isEmpty() || response.writeQueueFull();
+        return isOver() || !unwritten.isEmpty() || response.writeQueueFull() || memory.isFull();
     }
 
     @Override
@@ -268,7 +296,7 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
         if (!isFull()) {
             write(COMMENT);
-            host.reportPositions();
+            delivery().reportPositions();
         } else if (!unwritten.isEmpty() && ++idlePulses > MAX_IDLE_PULSES) {
             response.reset().onFailure(lost -> {});
         }
@@ -330,11 +358,11 @@ final class EventStream implements Outlet, KeepAliveConnection, Connection {
 
     /** Writes as much as the response accepts. */
     private void writeOn() {
-        while (!unwritten.isEmpty() && !isOver() && !response.writeQueueFull()) {
+        while (!unwritten.isEmpty() && !isOver() && !response.writeQueueFull() && !memory.isFull()) {
             Buffer first = unwritten.element();
             int end = Math.min(first.length(), written + PIECE_BYTES);
             // A failed write closes the connection, and the close handler cleans up.
-            response.write(first.slice(written, end)).onFailure(lost -> {});
+            memory.write(first.slice(written, end));
             idlePulses = 0;
             written = end;
             if (end == first.length()) {

@@ -33,6 +33,7 @@ import java.util.Set;
  *  /healthz /readyz                {@link HealthResource}, without a login
  *  /client.js /client.d.ts         {@link Assets}, for pages of any origin
  *  /login /logout                  {@link LoginResource}, where browsers log in elsewhere
+ *  /v1/socket                      {@link PollingResource}, by POST
  *  /v1/topics                      {@link TopicsResource}
  *  /v1/topics/:topic/records       {@link RecordsResource}: server-sent events, and POST
  *  /v1/topics/:topic/search        {@link SearchResource}
@@ -80,7 +81,8 @@ public final class HttpSite {
         Optional<LoginResource> login =
                 rules.access().loginService().map(service -> new LoginResource(rules.access(), service));
         login.ifPresent(it -> it.mount(router));
-        router.route().handler(new Login(shared.authenticator(), login));
+        new PollingResource(shared).mount(router);
+router.route().handler(new Login(shared.authenticator(), login));
         router.route().handler(ctx -> checkToken(router, ctx));
         new TopicsResource(shared).mount(router);
         new RecordsResource(shared).mount(router, rules.developmentTopic());
@@ -113,7 +115,7 @@ public final class HttpSite {
      * default, removes the upgrade headers. This handler runs before the origin and login checks, whose errors would be
      * misleading.
      */
-    private static void needsUpgrade(RoutingContext ctx) {
+    private static void needsUpgrade(RoutingContext ctx) { if (PollingResource.isFor(ctx)) { ctx.next(); return; }
         if (ctx.request().version() != HttpVersion.HTTP_2) {
             ctx.response()
                     .putHeader(HttpHeaders.UPGRADE, HttpHeaders.WEBSOCKET)

@@ -15,15 +15,20 @@ import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.login.Login;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.StreamMemory;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.search.SearchRequest;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.From;
+import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.NewRecord;
 import io.tailrace.gateway.session.Pace;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.StartPoint;
+import io.tailrace.gateway.subscription.Delivery;
+import io.tailrace.gateway.subscription.TableSubscription;
 import io.tailrace.gateway.websocket.SocketPresence;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
@@ -32,6 +37,7 @@ import io.tailrace.gateway.wire.View;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -40,12 +46,14 @@ import java.nio.charset.StandardCharsets;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
 import org.apache.kafka.common.acl.AclOperation;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /v1/topics/:topic/records}: GET streams a topic's records as server-sent events, or returns a finite list of
@@ -76,7 +84,10 @@ final class RecordsResource {
             "decode",
             HttpAuthenticator.TOKEN);
 
-    private final LoopDependencies shared;
+    private static final long MIN_RETRY_MS = 5_000;
+private static final long MAX_RETRY_MS = 30_000;
+
+private final LoopDependencies shared;
 
     RecordsResource(LoopDependencies shared) {
         this.shared = shared;
@@ -120,12 +131,9 @@ final class RecordsResource {
             Answers.error(response, found.error(), found.text(name));
             return;
         }
-        if (shared.pingTimer().isFull()) {
-            Answers.error(response, ErrorCode.UNAVAILABLE, "too many connections");
-            return;
-        }
+        
         MultiMap parameters = known(ctx.queryParams());
-        From from = from(ctx.request().getHeader("last-event-id"), parameters);
+        
         List<Integer> asked = parameters.getAll("partition").stream()
                 .map(text -> (int) Math.min(Integer.MAX_VALUE, number("partition", text)))
                 .toList();
@@ -137,7 +145,7 @@ final class RecordsResource {
             return;
         }
         if (parameters.contains("last") || parameters.contains("limit")) {
-            list(ctx, topic, partitions, parameters, from);
+            list(ctx, topic, partitions, parameters, from(ctx));
             return;
         }
         Visitor visitor = Login.visitor(ctx);
@@ -162,9 +170,59 @@ final class RecordsResource {
         }
         View view = new View(Encoding.EVENTS, filter)
                 .decodedBy(decodes(parameters) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
-        new EventStream(response, visitor, shared, topic, view, pace(parameters), member)
-                .start(from, choice, filter.hasKeysOf(wanted) ? null : filter.keyScope());
-    }
+        if ("table".equals(parameters.get("mode"))) {
+TableSubscription.Params table = table(ctx, topic, choice, view);
+open(ctx, topic, view, member, TableSubscription.PARTITIONS_CHARGED, (stream, memory) -> stream.start(table, memory));
+} else {
+From from = from(ctx);
+Pace pace = pace(parameters);
+KeyScope keys = filter.hasKeysOf(wanted) ? null : filter.keyScope();
+open(ctx, topic, view, member, partitions.size(), (stream, memory) -> stream.start(from, choice, pace, keys, memory));
+}
+}
+
+private static TableSubscription.Params table(RoutingContext ctx, TopicImage topic, Partitions choice, View view) {
+for (String name : List.of("from", "timestamp", "keyPartitions")) {
+if (ctx.queryParams().contains(name)) { throw BadFrameException.of(name + " does not go with mode=table, which has the current row of every key"); }
+}
+long everyMs = optionalNumber("everyMs", ctx.queryParams()).orElse(0);
+return new TableSubscription.Params(topic, choice, view, lastEventId(ctx), Math.min(everyMs, ClientFrames.MAX_PAUSE_MS));
+}
+
+/** Starts an event stream if the node has memory for it and its subscription. */
+private void open(RoutingContext ctx, TopicImage topic, View view, Optional<Member> member, int partitions, BiConsumer<EventStream, GatewayMemory.Reservation> start) {
+if (ctx.response().closed()) {
+return; // No close handler would release the memory.
+}
+Visitor visitor = Login.visitor(ctx);
+StreamMemory stream = shared.pingTimer().isFull() ? null : StreamMemory.tryOpen(ctx.request(), shared.context(), visitor.endUser());
+if (stream != null) {
+GatewayMemory.Reservation subscription = Delivery.tryReserve(visitor, view.filter(), partitions);
+if (subscription != null) {
+start.accept(new EventStream(ctx.response(), visitor, shared, topic, view, stream, member), subscription);
+return;
+}
+stream.close();
+}
+retryLater(ctx);
+}
+
+/** Refuses a stream. An EventSource gets an empty one, because it gives up after any error status. */
+private static void retryLater(RoutingContext ctx) {
+HttpServerResponse response = ctx.response();
+long delayMs = ThreadLocalRandom.current().nextLong(MIN_RETRY_MS, MAX_RETRY_MS);
+if (ctx.request().version() != HttpVersion.HTTP_2) { response.putHeader("connection", "close"); }
+if (String.valueOf(ctx.request().getHeader("accept")).contains("text/event-stream")) {
+response.putHeader("content-type", "text/event-stream").putHeader("cache-control", "no-store").end(": " + GatewayMemory.FULL + "\nretry: " + delayMs + "\n\n").onFailure(lost -> {});
+} else {
+Answers.error(response.putHeader("retry-after", Long.toString(delayMs / 1000)), ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
+}
+}
+
+private static String lastEventId(RoutingContext ctx) {
+String header = ctx.request().getHeader("last-event-id");
+return header == null || header.isEmpty() ? Objects.requireNonNullElse(ctx.queryParams().get("lastEventId"), "") : header;
+}
 
     /**
      * Responds with a finite list of records instead of a stream: the newest records ({@code last}), or the first
@@ -219,7 +277,7 @@ final class RecordsResource {
         return ClientFrames.pace(mode == null ? "all" : mode, optionalNumber("everyMs", parameters));
     }
 
-    private static OptionalLong optionalNumber(String name, MultiMap parameters) {
+    static OptionalLong optionalNumber(String name, MultiMap parameters) {
         String text = parameters.get(name);
         return text == null ? OptionalLong.empty() : OptionalLong.of(number(name, text));
     }
@@ -229,9 +287,7 @@ final class RecordsResource {
      * when they reconnect, and other clients can send it in the query. Otherwise the parameter {@code timestamp} or
      * {@code from} applies.
      */
-    private static From from(@Nullable String header, MultiMap parameters) {
-        String last = header == null || header.isEmpty() ? parameters.get("lastEventId") : header;
-        if (last != null && !last.isEmpty()) {
+    private static From from(RoutingContext ctx) { MultiMap parameters = ctx.queryParams(); String last = lastEventId(ctx); if ( !last.isEmpty()) {
             return ClientFrames.tokens(List.of(last));
         }
         String timestamp = parameters.get("timestamp");

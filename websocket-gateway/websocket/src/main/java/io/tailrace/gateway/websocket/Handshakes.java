@@ -112,7 +112,7 @@ public final class Handshakes {
             origins.refusal(request)
                     .or(() -> authenticator.refusal(request))
                     .or(() -> spoken == SubProtocol.KAFKA ? refusalToKafka(request) : Optional.empty())
-                    .ifPresentOrElse(text -> turnAway(request, spoken, text), () -> admit(request, spoken));
+                    .ifPresentOrElse(text -> turnAway(request, spoken, text), () -> admit(request, () -> open(request, spoken)));
         }
     }
 
@@ -137,7 +137,13 @@ public final class Handshakes {
                         .map(text -> "Kafka's protocol can administer the cluster: " + text);
     }
 
-    private void admit(HttpServerRequest request, SubProtocol spoken) {
+    /** Returns true for the request that opens a long-polling connection. */
+public static boolean opensPolling(HttpServerRequest request) {
+return HttpMethod.POST.equals(request.method()) && SubProtocol.JSON.path().equals(request.path()) && ("&" + request.query() + "&").contains("&op=open&");
+}
+
+/** Runs {@code open} when the new connection has its turn, or tells the client to retry later. */
+public void admit(HttpServerRequest request, Runnable open) {
         if (shared.pingTimer().isFull()) {
             later(request, FULL_RETRY_S);
         } else if (queue.isFull()) {
@@ -148,26 +154,24 @@ public final class Handshakes {
                 case Admission.Verdict.Enter it -> {
                     count(it.waitNs() == 0 ? Handshake.ADMITTED : Handshake.HELD);
                     if (it.waitNs() == 0) {
-                        enqueue(request, spoken);
+                        enqueue(request, open);
                     } else {
                         request.pause();
                         vertx.setTimer(
                                 Math.ceilDiv(it.waitNs(), TimeUnit.MILLISECONDS.toNanos(1)),
-                                due -> enqueue(request, spoken));
+                                due -> enqueue(request, open));
                     }
                 }
             }
         }
     }
 
-    private void enqueue(HttpServerRequest request, SubProtocol spoken) {
+    private void enqueue(HttpServerRequest request, Runnable open) {
         if (queue.isBusy()) {
             request.pause();
         }
         queue.handshake(() -> {
-            if (!request.response().closed()) {
-                open(request, spoken);
-            }
+            if (!request.response().closed()) { open.run(); }
         });
     }
 
@@ -275,6 +279,8 @@ public final class Handshakes {
 
     private void later(HttpServerRequest request, int seconds) {
         count(Handshake.REFUSED);
+// A polling page of another origin could not otherwise tell a busy node from one without long polling.
+request.response().putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN, "*");
         request.response().putHeader(HttpHeaders.RETRY_AFTER, Integer.toString(seconds));
         refuse(request, UNAVAILABLE, "too many at once; come again later");
     }

@@ -4,7 +4,7 @@ package io.tailrace.gateway.websocket;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.TopicSchemas;
-import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.frames.FrameWriter;
 import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
@@ -29,7 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class ShareMembers {
 
     private final LoopDependencies shared;
-    private final SocketWriter writer;
+    private final FrameWriter writer;
     private final Consumer<ServerFrame> answer;
     private final Map<Long, ShareSubscription> members = new HashMap<>(2);
 
@@ -38,7 +38,7 @@ final class ShareMembers {
      *
      * @param answer sends responses and errors, which are not subject to the client's credit
      */
-    ShareMembers(LoopDependencies shared, SocketWriter writer, Consumer<ServerFrame> answer) {
+    ShareMembers(LoopDependencies shared, FrameWriter writer, Consumer<ServerFrame> answer) {
         this.shared = shared;
         this.writer = writer;
         this.answer = answer;

@@ -4,8 +4,9 @@ package io.tailrace.gateway.websocket;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.UserRates;
 import io.tailrace.gateway.access.Visitor;
-import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.frames.FrameWriter;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.presence.Connection;
@@ -25,9 +26,11 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -46,8 +49,13 @@ public final class SocketPresence {
 
     public static final String FULL = "too many subscribers are present; subscribe without presence";
 
-    private final LoopDependencies shared;
-    private final SocketWriter writer;
+    private static final long UPDATE_RETRY_MS = 100;
+
+/** The subscriptions whose newest data waits for the rate limit. */
+private final Set<Long> unpublished = new HashSet<>(0);
+
+private final LoopDependencies shared;
+    private final FrameWriter writer;
     private final Consumer<ServerFrame> answer;
 
     /** This socket's entries in presence lists, by subscription id. */
@@ -67,7 +75,7 @@ public final class SocketPresence {
      * @param session the client's session id, which keeps its member ids the same when it reconnects to any node; empty
      *     for none
      */
-    SocketPresence(LoopDependencies shared, SocketWriter writer, Consumer<ServerFrame> answer, String session) {
+    SocketPresence(LoopDependencies shared, FrameWriter writer, Consumer<ServerFrame> answer, String session) {
         this.secret = session.isEmpty() ? UUID.randomUUID().toString() : session;
         this.shared = shared;
         this.writer = writer;
@@ -119,12 +127,33 @@ public final class SocketPresence {
 
     /** Replaces a member's data. An unknown id is ignored, as the server may just have ended the subscription. */
     void update(ClientFrame.Update frame, Visitor visitor) {
-        members.computeIfPresent(frame.id(), (id, old) -> update(old.member(), frame.data(), visitor));
-    }
+        Entry old = members.get(frame.id());
+if (old != null) {
+members.put(frame.id(), entry(old.member(), frame.data(), visitor));
+if (unpublished.add(frame.id())) { publish(frame.id(), visitor); }
+}
+}
 
-    private Entry update(Member old, String data, Visitor visitor) {
+/** Publishes a member's newest data as soon as the user's rate allows it. */
+private void publish(long subscription, Visitor visitor) {
+Entry entry = members.get(subscription);
+if (entry != null && !isWithinRate(visitor, UserRates.Transient.PRESENCE_UPDATE)) {
+shared.loop().vertx().setTimer(UPDATE_RETRY_MS, due -> publish(subscription, visitor));
+return;
+}
+unpublished.remove(subscription);
+if (entry != null) { shared.presence().update(entry.member()); }
+}
+
+private boolean isWithinRate(Visitor visitor, UserRates.Transient kind) {
+return shared.loop().users().rates().tryCharge(visitor, kind, System.nanoTime());
+}
+
+    private Entry update(Member old, String data, Visitor visitor) { Entry entry = entry(old, data, visitor); shared.presence().update(entry.member()); return entry; }
+
+private static Entry entry(Member old, String data, Visitor visitor) {
         Member member = new Member(old.id(), old.room(), old.user(), old.name(), shown(data, visitor), old.sinceMs());
-        shared.presence().update(member);
+        
         return new Entry(member, data);
     }
 
@@ -132,7 +161,7 @@ public final class SocketPresence {
      * Sends a signal, a message that is not stored, to the watchers of a topic or key. The client must be allowed to
      * write a record with that key.
      */
-    void signal(ClientFrame.Signal frame, Visitor visitor) {
+    void signal(ClientFrame.Signal frame, Visitor visitor) { if (!isWithinRate(visitor, UserRates.Transient.SIGNAL)) { return; }
         TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.WRITE);
         TopicImage topic = found.topic();
         String refusal = visitor.refusalToWrite(frame.key() == null ? null : Utils.toArray(frame.key()), frame.topic());

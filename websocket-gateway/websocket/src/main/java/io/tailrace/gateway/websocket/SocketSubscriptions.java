@@ -4,11 +4,12 @@ package io.tailrace.gateway.websocket;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.TopicSchemas;
-import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.frames.FrameWriter;
 import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.SubscriptionStart;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
@@ -16,10 +17,15 @@ import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Format;
 import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.ServerFrame;
+import io.tailrace.gateway.subscription.Delivery;
 import io.tailrace.gateway.subscription.GroupSubscription;
 import io.tailrace.gateway.subscription.SubscriptionHost;
+import io.tailrace.gateway.subscription.TableSubscription;
+import io.tailrace.gateway.wire.RowsWriter;
 import io.tailrace.gateway.wire.View;
+import io.vertx.core.buffer.Buffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,14 +39,14 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The plain and consumer-group subscriptions of one WebSocket. {@link ShareMembers} has those of share groups. */
+/** The subscriptions and tables of one connection. {@link ShareMembers} has those of share groups. */
 final class SocketSubscriptions {
 
     private final LoopDependencies shared;
-    private final SocketWriter writer;
+    private final FrameWriter writer;
     private final boolean binary;
     private final Consumer<ServerFrame> answer;
-    private final Map<Long, SubscriptionHost> hosts = new HashMap<>(2);
+    private final Map<Long, Delivery> hosts = new HashMap<>(2);
     private final Map<Long, GroupSubscription> groups = new HashMap<>(2);
     private final Supplier<SocketPresence> presence;
 
@@ -62,7 +68,7 @@ final class SocketSubscriptions {
      */
     SocketSubscriptions(
             LoopDependencies shared,
-            SocketWriter writer,
+            FrameWriter writer,
             boolean binary,
             Consumer<ServerFrame> answer,
             Supplier<SocketPresence> presence) {
@@ -104,35 +110,15 @@ final class SocketSubscriptions {
                     "batches are not opened here, so there is no filter and no mode for them");
             return;
         }
-        TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.READ);
-        TopicImage topic = found.topic();
-        if (topic == null) {
-            refuse(id, found.error(), found.text(frame.topic()));
-            return;
-        }
-        List<Integer> partitions = frame.partitions().among(topic.partitions().size());
-        if (partitions.isEmpty()) {
-            refuse(id, ErrorCode.UNKNOWN_PARTITION, frame.partitions().refusal(topic.name()));
-            return;
-        }
-        Optional<String> refusal = refusal(visitor, topic.name(), frame.group(), batches);
-        if (refusal.isPresent()) {
-            refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get());
-            return;
-        }
-        Filter filter = visitor.narrowed(frame.filter(), topic.name());
-        if (filter == null) {
-            refuse(id, ErrorCode.NOT_AUTHORIZED, TopicFinder.OTHER_KEYS);
-            return;
-        }
-        if (frame.presence().isPresent() && shared.presence().isFull()) {
-            refuse(id, ErrorCode.LIMIT, SocketPresence.FULL);
-            return;
-        }
-        if (!filter.equals(frame.filter())) {
-            wanted = wanted == null ? new HashMap<>(2) : wanted;
-            wanted.put(id, frame.filter());
-        }
+TopicImage topic = find(id, frame.topic(), frame.partitions(), visitor);
+if (topic == null) { return; }
+Optional<String> refusal = refusal(visitor, topic.name(), frame.group(), batches);
+if (refusal.isPresent()) { refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get()); return; }
+if (frame.presence().isPresent() && shared.presence().isFull()) { refuse(id, ErrorCode.LIMIT, SocketPresence.FULL); return; }
+List<Integer> partitions = frame.partitions().among(topic.partitions().size());
+Admitted admitted = admit(id, topic, frame.filter(), partitions.size(), visitor);
+if (admitted == null) { return; }
+Filter filter = admitted.filter;
         String member = frame.presence()
                 .map(data -> appear(id, topic, filter, data, visitor))
                 .orElse("");
@@ -141,7 +127,7 @@ final class SocketSubscriptions {
         View view = batches ? View.STORED : writer.view(filter).decodedBy(schemas);
         WebSocketOutlet outlet = new WebSocketOutlet(writer, id, topic.id(), view, member, () -> close(id));
         SubscriptionHost host = new SubscriptionHost(
-                shared.loop(), topic, view, frame.pace(), new Credit(frame.records(), frame.bytes()), outlet);
+                shared.loop(), topic, view, frame.pace(), new Credit(frame.records(), frame.bytes()), outlet, admitted.memory);
         hosts.put(id, host);
         if (frame.group().isPresent()) {
             GroupSubscription.Params params =
@@ -155,7 +141,59 @@ final class SocketSubscriptions {
         SubscriptionStart.open(shared, topic, partitions, view, frame.from(), host);
     }
 
-    private String appear(long id, TopicImage topic, Filter filter, String data, Visitor visitor) {
+    /** Opens a table, or sends the client an error. */
+void open(ClientFrame.OpenTable frame, Visitor visitor) {
+long id = frame.id();
+TopicImage topic = find(id, frame.topic(), frame.partitions(), visitor);
+if (topic == null) { return; }
+Admitted admitted = admit(id, topic, frame.filter(), TableSubscription.PARTITIONS_CHARGED, visitor);
+if (admitted == null) { return; }
+View view = writer.view(admitted.filter).decodedBy(frame.decode() ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
+TableSubscription table = new TableSubscription(shared.loop(), shared.context(),
+new TableSubscription.Params(topic, frame.partitions(), view, frame.token(), frame.everyMs()),
+new Credit(frame.records(), frame.bytes()), tableOutput(id, RowsWriter.head(id, view)), admitted.memory);
+hosts.put(id, table);
+table.start();
+}
+
+private TableSubscription.Output tableOutput(long id, byte[] head) {
+return new TableSubscription.Output() {
+@Override
+public void rows(Buffer body) { writer.sendText(head, body); }
+
+@Override
+public void refused(ErrorCode code, String text) { close(id); refuse(id, code, text); }
+
+@Override
+public boolean isFull() { return writer.isFull(); }
+};
+}
+
+/** Returns the topic if the client may read it and it has these partitions. Otherwise it sends an error. */
+private @Nullable TopicImage find(long id, String name, Partitions partitions, Visitor visitor) {
+TopicFinder.Found found = shared.topics().find(name, visitor, AclOperation.READ);
+TopicImage topic = found.topic();
+if (topic == null) { refuse(id, found.error(), found.text(name)); }
+else if (partitions.among(topic.partitions().size()).isEmpty()) { refuse(id, ErrorCode.UNKNOWN_PARTITION, partitions.refusal(name)); return null; }
+return topic;
+}
+
+private record Admitted(Filter filter, GatewayMemory.Reservation memory) {}
+
+/** Narrows the filter to the token's keys, and reserves memory. If either fails, it sends an error and returns null. */
+private @Nullable Admitted admit(long id, TopicImage topic, Filter asked, int partitions, Visitor visitor) {
+Filter filter = visitor.narrowed(asked, topic.name());
+if (filter == null) { refuse(id, ErrorCode.NOT_AUTHORIZED, TopicFinder.OTHER_KEYS); return null; }
+GatewayMemory.Reservation memory = Delivery.tryReserve(visitor, filter, partitions);
+if (memory == null) { refuse(id, ErrorCode.UNAVAILABLE, GatewayMemory.FULL); return null; }
+if (!filter.equals(asked)) {
+wanted = wanted == null ? new HashMap<>(2) : wanted;
+wanted.put(id, asked);
+}
+return new Admitted(filter, memory);
+}
+
+private String appear(long id, TopicImage topic, Filter filter, String data, Visitor visitor) {
         SocketPresence here = presence.get();
         visible = here;
         return here.appear(id, topic, filter, data, visitor);
@@ -199,7 +237,7 @@ final class SocketSubscriptions {
      * consumer group rejects the member.
      */
     void close(long id) {
-        SubscriptionHost host = hosts.remove(id);
+        Delivery host = hosts.remove(id);
         if (host != null) {
             host.close();
         }
@@ -221,7 +259,7 @@ final class SocketSubscriptions {
 
     /** Adds credit. Credit for a subscription that the server has just ended is ignored. */
     void addCredit(ClientFrame.AddCredit frame) {
-        SubscriptionHost host = hosts.get(frame.id());
+        Delivery host = hosts.get(frame.id());
         if (host != null) {
             host.addCredit(frame.records(), frame.bytes());
         }
@@ -264,11 +302,11 @@ final class SocketSubscriptions {
 
     /** Called when the socket is writable again, so that the subscriptions resume reading. */
     void drained() {
-        List.copyOf(hosts.values()).forEach(SubscriptionHost::socketDrained);
+        List.copyOf(hosts.values()).forEach(Delivery::socketDrained);
     }
 
     void close() {
-        List.copyOf(hosts.values()).forEach(SubscriptionHost::close);
+        List.copyOf(hosts.values()).forEach(Delivery::close);
         hosts.clear();
         List.copyOf(groups.keySet()).forEach(this::leave);
     }

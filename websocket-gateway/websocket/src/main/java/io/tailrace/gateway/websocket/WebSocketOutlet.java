@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.websocket;
 
-import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.frames.FrameWriter;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.GapReason;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
 
-    private final SocketWriter writer;
+    private final FrameWriter writer;
     private final long id;
     private final Uuid topicId;
     private final Runnable onGone;
@@ -45,7 +45,7 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
      * @param view the encoding of the delivered records
      * @param member the subscriber's id in presence lists; empty if it is not listed
      */
-    WebSocketOutlet(SocketWriter writer, long id, Uuid topicId, View view, String member, Runnable onGone) {
+    WebSocketOutlet(FrameWriter writer, long id, Uuid topicId, View view, String member, Runnable onGone) {
         this.member = member;
         this.writer = writer;
         this.id = id;

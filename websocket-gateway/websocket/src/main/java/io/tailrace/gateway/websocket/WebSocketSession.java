@@ -5,7 +5,8 @@ import io.netty.buffer.ByteBuf;
 import io.tailrace.cluster.access.GroupedPrincipal;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.frames.FrameSocket;
-import io.tailrace.gateway.frames.SocketWriter;
+import io.tailrace.gateway.frames.FrameWriter;
+import io.tailrace.gateway.frames.Transport;
 import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.KeepAliveConnection;
@@ -32,7 +33,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One WebSocket of {@code tailrace.v1.json} or {@code tailrace.v1.bin}. It handles the client's frames and keeps its
+ * One connection of {@code tailrace.v1.json} or {@code tailrace.v1.bin}. It handles the client's frames and keeps its
  * subscriptions.
  */
 final class WebSocketSession implements KeepAliveConnection, Connection, FrameSocket.Listener, PublishSession.Client {
@@ -42,13 +43,17 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     private static final long HELLO_MS = 10_000;
     private static final long NOT_READY_MS = 1_000;
+private static final long FULL_MS = 30_000;
+
+/** How often a client is told that its long message is still arriving. Its own pings wait behind that message. */
+private static final long PROGRESS_MS = 5_000;
 
     /** The close code for a missing or expired login. The client reconnects with a new token. */
     private static final int UNAUTHENTICATED = 4401;
 
-    private final FrameSocket socket;
+    private final Transport socket;
     private final boolean binary;
-    private final SocketWriter writer;
+    private final FrameWriter writer;
     private final LoopDependencies shared;
 
     /**
@@ -91,6 +96,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     private final long openedAtMs = System.currentTimeMillis();
     private boolean greeted;
     private boolean readingPaused;
+private boolean isInMessage;
     private long lastReceivedMs = SteadyClock.nowMs();
     private final long sinceMs = lastReceivedMs;
 
@@ -100,7 +106,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
      * @param unknown whether the client is not authenticated yet, and must send a token in its first frame
      */
     WebSocketSession(
-            FrameSocket socket,
+            Transport socket,
             boolean binary,
             Visitor visitor,
             boolean unknown,
@@ -108,8 +114,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
             LoopDependencies shared) {
         this.socket = socket;
         this.binary = binary;
-        this.writer = new SocketWriter(
-                socket, shared.flusher(), binary, this::onDrained, () -> isTurnedAway || confirmLogin());
+        this.writer = socket.writer( shared.flusher(), binary, this::onDrained, () -> isTurnedAway || confirmLogin());
         this.visitor = visitor;
         this.unknown = unknown;
         this.otherNodes = otherNodes;
@@ -172,7 +177,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
                 subscriptions == null ? Stream.empty() : subscriptions.describe(),
                 shares == null ? Stream.empty() : shares.describe());
         return new Description(
-                "websocket", openedAtMs, presence == null ? all : Stream.concat(all, presence.describe()));
+                socket.name(), openedAtMs, presence == null ? all : Stream.concat(all, presence.describe()));
     }
 
     @Override
@@ -190,7 +195,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     }
 
     @Override
-    public void onPong(ByteBuf content) {
+    public void onPong(ByteBuf content) { isInMessage = false;
         lastReceivedMs = SteadyClock.nowMs();
         if (publishing != null && content.readableBytes() == Long.BYTES) {
             publishing.hear(new PublishEvent.PongReceived(content.getLong(content.readerIndex())));
@@ -198,6 +203,18 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     }
 
     @Override
+public void onPartialMessage() {
+long nowMs = SteadyClock.nowMs();
+if (!isInMessage) {
+isInMessage = true;
+lastReceivedMs = nowMs;
+} else if (greeted && nowMs - lastReceivedMs >= PROGRESS_MS) {
+lastReceivedMs = nowMs;
+answer(new ServerFrame.Pong());
+}
+}
+
+@Override
     public void onGoodbye(int status) {
         leavesForGood = status == FrameSocket.NORMAL || status == FrameSocket.GOING_AWAY;
     }
@@ -215,7 +232,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     private void onMessage(Supplier<ClientFrame> parser) {
         if (isTurnedAway) {
             return;
-        }
+        } isInMessage = false;
         lastReceivedMs = SteadyClock.nowMs();
         if (held != null) {
             held.add(parser);
@@ -252,7 +269,8 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
                     subscriptions().open(it, visitor);
                 }
             }
-            case ClientFrame.AddCredit it -> {
+            case ClientFrame.OpenTable it -> { if (isFree(it.id())) { subscriptions().open(it, visitor); } }
+case ClientFrame.AddCredit it -> {
                 if (isShare(it.id())) {
                     shares().addCredit(it);
                 } else {
@@ -283,14 +301,8 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
                 answer(new ServerFrame.Unwatched(it.id()));
             }
             case ClientFrame.Publish it -> publisher().publish(it, visitor);
-            case ClientFrame.Signal it -> {
-                presence().signal(it, visitor);
-                throttle();
-            }
-            case ClientFrame.Update it -> {
-                presence().update(it, visitor);
-                throttle();
-            }
+            case ClientFrame.Signal it -> presence().signal(it, visitor);
+            case ClientFrame.Update it -> presence().update(it, visitor);
             case ClientFrame.Commit it -> subscriptions().commit(it);
             case ClientFrame.Release it -> subscriptions().release(it);
             case ClientFrame.Ping it -> {
@@ -394,7 +406,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     private void welcome(ClientFrame.Hello hello, Optional<Future<Visitor>> bearer) {
         if (!knows(bearer)) {
             return;
-        }
+        } if (!socket.tryAssign(visitor.endUser())) { drain(FULL_MS); return; }
         Optional<ClientFrame.Session> named = greeted ? Optional.empty() : hello.session();
         session = named.map(ClientFrame.Session::id).orElse(session);
         greeted = true;
@@ -413,7 +425,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
                 entered.map(PublishSessions.Entered::resumed),
                 visitor.untilMs() == Visitor.FOREVER ? Optional.empty() : Optional.of(visitor.untilMs()),
                 otherNodes,
-                OtherNodes.liveIds(shared.topics().metadata())));
+                OtherNodes.liveIds(shared.topics().metadata()), visitor.identity()));
         // The list is no longer needed; release it, so that idle connections take little memory.
         otherNodes = List.of();
         entered.ifPresent(it -> {
@@ -520,7 +532,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     }
 
     /**
-     * Charges one record or signal to the user's rate limit, and stops reading from the socket while the user is above
+     * Charges one record to the user's rate limit, and stops reading from the socket while the user is above
      * that limit.
      */
     void throttle() {

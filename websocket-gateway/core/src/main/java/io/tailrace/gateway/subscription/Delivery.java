@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.subscription;
+
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.presence.Connection;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.KeyScope;
+import org.jspecify.annotations.Nullable;
+
+/** A subscription to records or to a table, as its connection sees it. Belongs to the connection's event loop. */
+public interface Delivery {
+    /** The heap for each further key of a filter, in each partition. */
+    int KEY_BYTES = 200;
+
+    /** Reserves the memory of a subscription, or returns null if the node or the user has none left. */
+    static GatewayMemory.@Nullable Reservation tryReserve(Visitor visitor, Filter filter, int partitions) {
+        return GatewayMemory.ofThisProcess().tryReserve(GatewayMemory.Use.SUBSCRIPTIONS, visitor.endUser(), heapBytes(filter, partitions));
+    }
+
+    static long heapBytes(Filter filter, int partitions) {
+        KeyScope scope = filter.keys();
+        long furtherKeys = scope == null ? 0 : scope.keys().size() + scope.beginnings().size() - 1;
+        return GatewayMemory.subscriptionBytes(partitions) + KEY_BYTES * furtherKeys * partitions;
+    }
+
+    String topic();
+
+    Filter filter();
+
+    /** Continues with a filter that matches all that the current one does, and more. */
+    void widen(Filter wider);
+
+    void addCredit(long records, long bytes);
+
+    void socketDrained();
+
+    default void reportPositions() {}
+
+    void close();
+
+    default Connection.Subscription describe(String kind) {
+        return new Connection.Subscription(topic(), kind, filter());
+    }
+}

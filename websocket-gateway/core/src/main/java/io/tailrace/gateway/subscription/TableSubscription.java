@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.subscription;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.table.TablePage;
+import io.tailrace.gateway.table.TableReader;
+import io.tailrace.gateway.wire.View;
+import io.vertx.core.Context;
+import io.vertx.core.buffer.Buffer;
+import org.jspecify.annotations.Nullable;
+
+/** Sends a live table to one client. It asks for a page whenever the client has credit and its socket has room. */
+public final class TableSubscription implements Delivery {
+    /** The heap of a table's reader does not depend on the topic, and equals that of a subscription to this many partitions. */
+    public static final int PARTITIONS_CHARGED = 3;
+
+    private static final int PAGE_ROWS = 1024;
+    private static final int PAGE_BYTES = 64 * 1024;
+    private static final long SHORTAGE_MS = 100;
+
+    /** The client's connection. */
+    public interface Output {
+        void rows(Buffer body);
+
+        /** Reports an error, which has ended the subscription. */
+        void refused(ErrorCode code, String text);
+
+        boolean isFull();
+    }
+
+    /**
+     * @param token describes the rows that the client has; empty for none
+     * @param everyMs the pause after each round of changes
+     */
+    public record Params(TopicImage topic, Partitions partitions, View view, String token, long everyMs) {}
+
+    private final EventLoopServices loop;
+    private final Context context;
+    private final Params params;
+    private final Credit credit;
+    private final Output output;
+    private final GatewayMemory.Reservation memory;
+    private Reading reading;
+    private @Nullable Buffer held;
+    private long pauseTimer = -1;
+    private boolean isClosed;
+
+    /** Opens the table. Nothing is sent before {@link #start}. */
+    public TableSubscription(EventLoopServices loop, Context context, Params params, Credit credit, Output output, GatewayMemory.Reservation memory) {
+        this.loop = loop;
+        this.context = context;
+        this.params = params;
+        this.credit = credit;
+        this.output = output;
+        this.memory = memory;
+        this.reading = new Reading(params.view, params.token);
+    }
+
+    /** The reading of one view. Its late results are ignored once another has replaced it. */
+    private final class Reading implements TableReader.Listener {
+        private final View view;
+        private final TableReader reader;
+        private TableReader.Bookmark bookmark;
+        private boolean isWaiting;
+
+        Reading(View view, String token) {
+            this.view = view;
+            this.bookmark = new TableReader.Bookmark(token);
+            this.reader = loop.tables().open(params.topic.id(), params.partitions, view, this);
+        }
+
+        @Override
+        public void onPage(TablePage page) {
+            onLoop(() -> {
+                isWaiting = false;
+                // A page that finds the socket full is dropped, and made again later.
+                if (hasRoom()) {
+                    bookmark = new TableReader.Bookmark(page);
+                    deliver(page);
+                }
+            });
+        }
+
+        @Override
+        public void onError(ErrorCode code, String text) {
+            onLoop(() -> {
+                close();
+                output.refused(code, text);
+            });
+        }
+
+        private void onLoop(Runnable task) {
+            context.runOnContext(here -> {
+                if (!isClosed && equals(reading)) {
+                    task.run();
+                }
+            });
+        }
+    }
+
+    public void start() {
+        loop.metrics().subscriptions(1);
+        loop.users().audience().subscriptions(topic(), 1);
+        requestPage();
+    }
+
+    private void requestPage() {
+        if (!isClosed && !reading.isWaiting && pauseTimer < 0 && credit.isLeft() && hasRoom()) {
+            reading.isWaiting = true;
+            reading.reader.request(reading.bookmark,
+                    new Credit.Grant(Math.clamp(credit.records(), 1, PAGE_ROWS), Math.clamp(credit.bytes(), 1, PAGE_BYTES)));
+        }
+    }
+
+    private boolean hasRoom() {
+        if (output.isFull()) {
+            return false;
+        }
+        releaseHeld();
+        if (HeldRecords.OF_THIS_PROCESS.isShort()) {
+            pause(SHORTAGE_MS);
+            return false;
+        }
+        return true;
+    }
+
+    private void deliver(TablePage page) {
+        credit.spend(page.count(), page.bytes());
+        output.rows(page.body());
+        loop.metrics().delivered(page.count(), page.bytes(), credit.isLeft());
+        if (isClosed) {
+            return;
+        }
+        if (output.isFull()) {
+            held = page.body();
+            HeldRecords.OF_THIS_PROCESS.hold(page.body());
+        }
+        if (params.everyMs > 0 && page.endsRound()) {
+            pause(params.everyMs);
+        }
+        requestPage();
+    }
+
+    private void pause(long delayMs) {
+        pauseTimer = loop.vertx().setTimer(delayMs, due -> {
+            pauseTimer = -1;
+            requestPage();
+        });
+    }
+
+    private void releaseHeld() {
+        if (held != null) {
+            HeldRecords.OF_THIS_PROCESS.release(held);
+            held = null;
+        }
+    }
+
+    @Override
+    public String topic() { return params.topic.name(); }
+
+    @Override
+    public Filter filter() { return reading.view.filter(); }
+
+    @Override
+    public void widen(Filter wider) {
+        reading.reader.close();
+        reading = new Reading(params.view.with(wider), "");
+        memory.resize(Delivery.heapBytes(wider, PARTITIONS_CHARGED));
+        requestPage();
+    }
+
+    @Override
+    public void addCredit(long records, long bytes) {
+        credit.add(records, bytes);
+        requestPage();
+    }
+
+    @Override
+    public void socketDrained() {
+        releaseHeld();
+        requestPage();
+    }
+
+    @Override
+    public void close() {
+        if (!isClosed) {
+            isClosed = true;
+            reading.reader.close();
+            releaseHeld();
+            memory.close();
+            loop.vertx().cancelTimer(pauseTimer);
+            loop.metrics().subscriptions(-1);
+            loop.users().audience().subscriptions(topic(), -1);
+        }
+    }
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Keys as a table stores them: a zero byte, then the key. That leaves the empty array for the records without a key. */
+final class RowKeys {
+    private RowKeys() {}
+
+    static byte[] of(@Nullable ByteBuffer key) {
+        return key == null ? new byte[0] : ByteBuffer.allocate(1 + key.remaining()).position(1).put(key.duplicate()).array();
+    }
+
+    static @Nullable ByteBuffer original(byte[] stored) {
+        return stored.length == 0 ? null : ByteBuffer.wrap(stored).slice(1, stored.length - 1);
+    }
+}

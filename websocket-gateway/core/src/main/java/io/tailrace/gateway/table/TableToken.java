@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.View;
+import io.vertx.core.json.JsonArray;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.utils.internals.ByteUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes the rows that a client has, so that any node can send it only the changes. It grants no rights.
+ *
+ * <p>The text is Base64 of a version byte, the fingerprint, and three varints for each partition: its number, offset and epoch.
+ *
+ * @param fingerprint a hash of all that changes rows without a new record: the topic's id, the filter, the start of each
+ *     log, and the tombstones that hide other records
+ */
+record TableToken(long fingerprint, Map<Integer, Position> positions) {
+    /** The token of rows that match no position of the log. It is not empty, as it must replace an earlier event id. */
+    static final String NONE = "-";
+
+    private static final byte VERSION = 2;
+
+    /** A token must fit into an HTTP header. */
+    private static final int MAX_LENGTH = 6_000;
+
+    private static final int MAX_POSITION_BYTES = 20;
+
+    Position position(int partition) {
+        return positions.getOrDefault(partition, Position.at(0));
+    }
+
+    String text() {
+        ByteBuffer bytes = ByteBuffer.allocate(1 + Long.BYTES + MAX_POSITION_BYTES * positions.size());
+        bytes.put(VERSION).putLong(fingerprint);
+        positions.forEach((partition, position) -> {
+            ByteUtils.writeVarint(partition, bytes);
+            ByteUtils.writeVarlong(position.offset(), bytes);
+            ByteUtils.writeVarint(position.leaderEpoch(), bytes);
+        });
+        String text = Base64.getUrlEncoder().withoutPadding().encodeToString(Utils.toArray(bytes.flip()));
+        return text.length() > MAX_LENGTH ? NONE : text;
+    }
+
+    /** Returns null for any text that is not a token of this version. */
+    static @Nullable TableToken parse(String text) {
+        if (text.length() <= NONE.length() || text.length() > MAX_LENGTH) {
+            return null;
+        }
+        try {
+            ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
+            if (bytes.get() != VERSION) {
+                return null;
+            }
+            long fingerprint = bytes.getLong();
+            Map<Integer, Position> positions = new TreeMap<>();
+            while (bytes.hasRemaining()) {
+                positions.put(ByteUtils.readVarint(bytes), new Position(ByteUtils.readVarlong(bytes), ByteUtils.readVarint(bytes)));
+            }
+            return new TableToken(fingerprint, positions);
+        } catch (IllegalArgumentException | BufferUnderflowException malformed) {
+            return null;
+        }
+    }
+
+    /** Returns a hash of an offset. Such hashes can be added up in any order. */
+    static long hash(int partition, long offset) {
+        return hash(partition + ":" + offset);
+    }
+
+    /** Returns a hash of what a client reads, which is the same in every process. */
+    static long hash(Uuid topicId, Partitions partitions, View view) {
+        Filter filter = view.filter();
+        JsonArray parts = new JsonArray().add(topicId.toString()).add(partitions.toString()).add(view.decodes());
+        parts.add(hex(filter.key())).add(hex(filter.keyPrefix()));
+        KeyScope scope = filter.keys();
+        if (scope != null) {
+            parts.add(hex(scope.keys())).add(hex(scope.beginnings()));
+        }
+        filter.headers().forEach(it -> parts.add(JsonArray.of(it.name(), hex(it.value()), it.isPrefix())));
+        filter.fields().forEach(it -> parts.add(new JsonArray(it.path())).add(it.comparison().name()).add(it.operand()));
+        return hash(parts.encode());
+    }
+
+    private static long hash(String text) {
+        UUID digest = UUID.nameUUIDFromBytes(text.getBytes(UTF_8));
+        return digest.getMostSignificantBits() ^ digest.getLeastSignificantBits();
+    }
+
+    private static JsonArray hex(Set<ByteBuffer> keys) {
+        return new JsonArray(keys.stream().map(TableToken::hex).sorted().toList());
+    }
+
+    private static String hex(@Nullable ByteBuffer bytes) {
+        return bytes == null ? "null" : HexFormat.of().formatHex(Utils.toArray(bytes));
+    }
+}

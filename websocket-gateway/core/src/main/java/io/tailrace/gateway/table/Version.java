@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import io.tailrace.gateway.wire.View;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.apache.kafka.common.record.internal.DefaultRecord;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/** The last record of a key in one partition. */
+final class Version {
+    /** This object, the headers of its two arrays, and its entry in the map of keys. */
+    private static final int OVERHEAD_BYTES = 144;
+
+    final byte[] key;
+    final int partition;
+    final long offset;
+    final long timestampMs;
+    final boolean isTombstone;
+
+    /** The record in Kafka's format; null if no reader of the table can get it. */
+    private final byte @Nullable [] stored;
+
+    /** The same key in another partition, which this version hides. */
+    @Nullable Version hidden;
+
+    /** The neighbours in the partition's offset order. */
+    @Nullable Version previous;
+
+    @Nullable Version next;
+
+    /** The selection that last tested this version, so that its readers share the result. */
+    private long testedBy = -1;
+
+    private boolean matched;
+
+    Version(int partition, Record record, boolean keepsValue) {
+        this.key = RowKeys.of(record.key());
+        this.partition = partition;
+        this.offset = record.offset();
+        this.timestampMs = record.timestamp();
+        this.isTombstone = !record.hasValue();
+        this.stored = keepsValue && !isTombstone ? copy(record) : null;
+    }
+
+    private static byte[] copy(Record record) {
+        ByteBuffer bytes = ByteBuffer.allocate(DefaultRecord.sizeInBytes(0, 0, record.key(), record.value(), record.headers()));
+        try (DataOutputStream out = new DataOutputStream(new ByteBufferOutputStream(bytes))) {
+            DefaultRecord.writeTo(out, 0, 0, record.key(), record.value(), record.headers());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.array();
+    }
+
+    /** Returns the record of a version that {@link #matches}. */
+    Record record() {
+        return DefaultRecord.readFrom(
+                ByteBuffer.wrap(Objects.requireNonNull(stored)), offset, timestampMs, RecordBatch.NO_SEQUENCE, null);
+    }
+
+    /** Returns true if this is a row of the selection. Throws if the filter needs a schema that the node lacks. */
+    boolean matches(long selection, View view) {
+        if (testedBy != selection) {
+            matched = stored != null && (view.filter().isAll() || view.showsStored(record()));
+            testedBy = selection;
+        }
+        return matched;
+    }
+
+    /** Orders the versions of a key as a look-up of its value does. */
+    boolean hides(Version other) {
+        return timestampMs != other.timestampMs ? timestampMs > other.timestampMs : partition > other.partition;
+    }
+
+    long heapBytes() {
+        return (long) OVERHEAD_BYTES + key.length + (stored == null ? 0 : stored.length);
+    }
+}
