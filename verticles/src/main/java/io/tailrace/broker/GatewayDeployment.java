@@ -90,7 +90,8 @@ final class GatewayDeployment {
     /** The parts that read logs in the background, and must stop before the shards. */
     private record Followers(KeyIndexes keys, Tables tables, Revocations revocations, DurableStreams streams) {
         Future<Void> close() {
-            revocations.close(); tables.close();
+            revocations.close();
+            tables.close();
             return streams.close().eventually(keys::close);
         }
     }
@@ -143,7 +144,7 @@ final class GatewayDeployment {
         DurableStreams streams =
                 startStreams(logs, configs, metadata, keys, telling.gateway().durableStreams());
         Tables tables = tables(logs, metadata, configs);
-followers.set(new Followers(keys, tables, revocations, streams));
+        followers.set(new Followers(keys, tables, revocations, streams));
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
                 revocations,
@@ -160,7 +161,8 @@ followers.set(new Followers(keys, tables, revocations, streams));
                 GatewayVerticle.sessions(),
                 new TailReaders(config.node().shards()),
                 new RecentReads(configs),
-                keys, tables,
+                keys,
+                tables,
                 streams,
                 users,
                 (loop, context) -> kafkaLoop(kafka.open(loop, context)),
@@ -190,10 +192,15 @@ followers.set(new Followers(keys, tables, revocations, streams));
     }
 
     private Tables tables(LogShards logs, MetadataView metadata, Function<TopicImage, LogConfig> configs) {
-return new Tables(vertx, logs, metadata, topic -> configs.apply(topic).compaction().deleteRetentionMs(), Runtime.getRuntime().maxMemory() / 4);
-}
+        return new Tables(
+                vertx,
+                logs,
+                metadata,
+                topic -> configs.apply(topic).compaction().deleteRetentionMs(),
+                Runtime.getRuntime().maxMemory() / 4);
+    }
 
-/** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */
+    /** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */
     private DurableStreams startStreams(
             LogShards logs,
             Function<TopicImage, LogConfig> configs,

@@ -17,7 +17,7 @@ public final class Addresses {
     private static final String PRESENCE = "presence.";
     private static final String SIGNALS = "signals.";
     private static final String POLLING = "polling.";
-private static final String AUDIENCE = "audience.";
+    private static final String AUDIENCE = "audience.";
     private static final String SCHEMAS = "schemas.";
 
     private static final String BACKUP = "backup.";
@@ -29,7 +29,19 @@ private static final String AUDIENCE = "audience.";
 
     /** The prefixes of all clustered addresses. The node id follows the prefix. */
     private static final List<String> CLUSTERED = List.of(
-            CONTROLLER, GATEWAY, PRESENCE, SIGNALS, POLLING, AUDIENCE, SCHEMAS, BACKUP, REPLICAS, STREAMS, TIERING, STORE, PING);
+            CONTROLLER,
+            GATEWAY,
+            PRESENCE,
+            SIGNALS,
+            POLLING,
+            AUDIENCE,
+            SCHEMAS,
+            BACKUP,
+            REPLICAS,
+            STREAMS,
+            TIERING,
+            STORE,
+            PING);
 
     private Addresses() {}
 
@@ -87,8 +99,10 @@ private static final String AUDIENCE = "audience.";
         return SIGNALS + node;
     }
 
-/** Returns the clustered address for the requests of a node's long-polling clients. Earlier releases do not listen there. */
-public static String polling(int node) { return POLLING + node; }
+    /** Returns the clustered address for the requests of a node's long-polling clients. Earlier releases do not listen there. */
+    public static String polling(int node) {
+        return POLLING + node;
+    }
 
     /**
      * Returns the clustered address at which a node reports its connected browsers. Earlier releases do not listen

@@ -187,7 +187,8 @@ public final class TopicConfigs {
     }
 
     private static ConfigSchema schema() {
-        return addStreamKeys(addReplicaKeys(ConfigSchema.builder(SchemaSettings.addTo(TopicSettings.definition()))))
+        ConfigDef keys = ValueFormat.addTo(SchemaSettings.addTo(TopicSettings.definition()));
+        return addStreamKeys(addReplicaKeys(ConfigSchema.builder(keys)))
                 .define(
                         ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG,
                         BOOLEAN,

@@ -127,8 +127,9 @@ public final class Listener {
         server.requestHandler(request -> {
             if (Handshakes.isOne(request)) {
                 handshakes.onRequest(request);
-            } else if (Handshakes.opensPolling(request)) { handshakes.admit(request, () -> router.handle(request));
-} else if (RegistrySite.isFor(request)) {
+            } else if (Handshakes.opensPolling(request)) {
+                handshakes.admit(request, () -> router.handle(request));
+            } else if (RegistrySite.isFor(request)) {
                 registry.handle(request);
             } else if (Handshakes.opensEventStream(request)) {
                 handshakes.onEventStream(request, router);

@@ -36,11 +36,14 @@ final class BadNetworksIT {
     }
 
     @AfterAll
-    static void stop() { issuer.close(); }
+    static void stop() {
+        issuer.close();
+    }
 
     private static PollingClient polling(String name) throws Exception {
         PollingClient client = new PollingClient(List.of(issuer.broker().httpPort()));
-        client.send("{'type':'hello','session':'0123456789abcdef','token':'" + issuer.token("{'name':'" + name + "'}") + "'}");
+        client.send("{'type':'hello','session':'0123456789abcdef','token':'" + issuer.token("{'name':'" + name + "'}")
+                + "'}");
         assertThat(client.next("welcome").getString("user")).contains(name);
         return client;
     }
@@ -85,7 +88,8 @@ final class BadNetworksIT {
         assertThat(client.next("close").getInteger("close")).isEqualTo(4401);
 
         String url = "http://localhost:" + issuer.broker().httpPort() + "/v1/socket?op=";
-        assertThat(Http.post(url + "open", "", "origin", "https://example.org").statusCode()).isEqualTo(403);
+        assertThat(Http.post(url + "open", "", "origin", "https://example.org").statusCode())
+                .isEqualTo(403);
         assertThat(Http.post(url + "other", "").statusCode()).isEqualTo(400);
         for (String secret : List.of("", "\n", "x", "1." + UUID.randomUUID(), "9999999999." + UUID.randomUUID())) {
             assertThat(Http.post(url + "poll", secret).statusCode()).isEqualTo(410);
@@ -104,7 +108,8 @@ final class BadNetworksIT {
     /** If they slowed the socket, the record would wait for more than the test's timeout. */
     @Test
     void surplusSignalsAndUpdatesDoNotDelayARecord() throws Exception {
-        try (Socket watcher = issuer.socket(issuer.token("{}"), "{'type':'watch','id':1,'topic':'cursors','signals':true}");
+        try (Socket watcher =
+                        issuer.socket(issuer.token("{}"), "{'type':'watch','id':1,'topic':'cursors','signals':true}");
                 Socket busy = issuer.socket(issuer.token("{'name':'busy','rate':1}"))) {
             watcher.next("present");
             TokenIssuer.send(busy, "{'type':'sub','id':1,'topic':'cursors','presence':{}}");
@@ -128,7 +133,9 @@ final class BadNetworksIT {
             socket.next("welcome");
             FutureTask<JsonObject> pong = new FutureTask<>(() -> socket.next("pong"));
             Thread.startVirtualThread(pong);
-            socket.raw().sendText("{\"type\":\"pub\",\"seq\":1,\"topic\":\"cursors\",\"value\":\"", false).join();
+            socket.raw()
+                    .sendText("{\"type\":\"pub\",\"seq\":1,\"topic\":\"cursors\",\"value\":\"", false)
+                    .join();
             await().atMost(Duration.ofSeconds(90)).until(() -> {
                 socket.raw().sendText("x", false).join();
                 return pong.isDone();

@@ -125,27 +125,27 @@ final class GatewayClusterIT {
     }
 
     @Test
-void aTableResumesAtAnotherNodeAndPollsReachTheirNodeThroughAny() throws Exception {
-create("rows", PARTITIONS, 3);
-PollingClient writer = new PollingClient(List.copyOf(PORTS.values()));
-writer.send("{'type':'hello','session':'0123456789abcdef'}");
-for (int seq = 0; seq < 12; seq++) {
-writer.send("{'type':'pub','seq':" + seq + ",'topic':'rows','key':'k" + seq + "','value':'v'}");
-writer.next("pubbed");
-}
-try (TableClient table = new TableClient(greeted(1), "'topic':'rows','filter':{'keyPrefix':'k'}")) {
-assertThat(table.awaitState("live")).hasSize(12);
-table.socket().close();
-writer.send("{'type':'pub','seq':12,'topic':'rows','key':'k3','value':null}");
-writer.next("pubbed");
-table.resume(greeted(2));
-assertThat(table.awaitState("live")).hasSize(11);
-assertThat(table.received).isZero();
-}
-assertThat(writer.status("op=close")).isEqualTo(200);
-}
+    void aTableResumesAtAnotherNodeAndPollsReachTheirNodeThroughAny() throws Exception {
+        create("rows", PARTITIONS, 3);
+        PollingClient writer = new PollingClient(List.copyOf(PORTS.values()));
+        writer.send("{'type':'hello','session':'0123456789abcdef'}");
+        for (int seq = 0; seq < 12; seq++) {
+            writer.send("{'type':'pub','seq':" + seq + ",'topic':'rows','key':'k" + seq + "','value':'v'}");
+            writer.next("pubbed");
+        }
+        try (TableClient table = new TableClient(greeted(1), "'topic':'rows','filter':{'keyPrefix':'k'}")) {
+            assertThat(table.awaitState("live")).hasSize(12);
+            table.socket().close();
+            writer.send("{'type':'pub','seq':12,'topic':'rows','key':'k3','value':null}");
+            writer.next("pubbed");
+            table.resume(greeted(2));
+            assertThat(table.awaitState("live")).hasSize(11);
+            assertThat(table.received).isZero();
+        }
+        assertThat(writer.status("op=close")).isEqualTo(200);
+    }
 
-private static Socket greeted(int node) {
+    private static Socket greeted(int node) {
         return greeted("ws://localhost:" + PORTS.get(node) + "/v1/socket", "a test");
     }
 

@@ -64,18 +64,24 @@ final class LiveTablesIT {
         producer.send(new ProducerRecord<>(topic, partition, key, value)).get();
     }
 
-    private static Socket socket() { return issuer.socket("none"); }
+    private static Socket socket() {
+        return issuer.socket("none");
+    }
 
     private static JsonObject get(String topic, String key) throws Exception {
         return new JsonObject(Http.get(url(topic) + "/value?key=" + key).body()).getJsonObject("record");
     }
 
-    private static String url(String topic) { return "http://127.0.0.1:" + broker.httpPort() + "/v1/topics/" + topic; }
+    private static String url(String topic) {
+        return "http://127.0.0.1:" + broker.httpPort() + "/v1/topics/" + topic;
+    }
 
     @Test
     void aRowLeavesWhenItStopsMatchingAndAResumeBringsOnlyTheChanges() throws Exception {
         broker.topic("orders", 1);
-        for (String key : List.of("a", "b", "c", "d", "e", "a")) { put("orders", 0, key, OPEN); }
+        for (String key : List.of("a", "b", "c", "d", "e", "a")) {
+            put("orders", 0, key, OPEN);
+        }
         put("orders", 0, "e", DONE);
         try (TableClient table = new TableClient(socket(), "'topic':'orders'" + ONLY_OPEN)) {
             assertThat(table.awaitState("live")).containsOnlyKeys("a", "b", "c", "d");
@@ -98,14 +104,26 @@ final class LiveTablesIT {
 
     @Test
     void agreesWithGetAfterNewPartitionsAndExpiredTombstones() throws Exception {
-        broker.topic("moved", 1, "cleanup.policy", "compact", "delete.retention.ms", "1", "segment.ms", "1", "min.cleanable.dirty.ratio", "0");
+        broker.topic(
+                "moved",
+                1,
+                "cleanup.policy",
+                "compact",
+                "delete.retention.ms",
+                "1",
+                "segment.ms",
+                "1",
+                "min.cleanable.dirty.ratio",
+                "0");
         put("moved", 0, "a", "old");
         put("moved", 0, "b", "old");
         try (TableClient online = new TableClient(socket(), "'topic':'moved'");
                 TableClient offline = new TableClient(socket(), "'topic':'moved'")) {
             offline.awaitState("live");
             offline.socket().close();
-            admin.createPartitions(Map.of("moved", NewPartitions.increaseTo(2))).all().get();
+            admin.createPartitions(Map.of("moved", NewPartitions.increaseTo(2)))
+                    .all()
+                    .get();
             put("moved", 1, "a", "new");
             online.awaitRows(Map.of("a", "new", "b", "old"));
 
@@ -114,7 +132,8 @@ final class LiveTablesIT {
             await().atMost(Duration.ofSeconds(90)).until(() -> {
                 put("moved", 0, "roll", "x");
                 put("moved", 1, "roll", "x");
-                return get("moved", "b") == null && "old".equals(get("moved", "a").getString("value"));
+                return get("moved", "b") == null
+                        && "old".equals(get("moved", "a").getString("value"));
             });
             online.awaitRows(Map.of("a", "old", "roll", "x"));
             offline.resume(socket());
@@ -148,7 +167,9 @@ final class LiveTablesIT {
         put("short", 0, "b", "1");
         try (TableClient table = new TableClient(socket(), "'topic':'short'")) {
             table.awaitState("live");
-            admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(1))).all().get();
+            admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(1)))
+                    .all()
+                    .get();
             table.awaitRows(Map.of("b", "1"));
             try (TableClient loadedAnew = new TableClient(socket(), "'topic':'short','partitions':[0]")) {
                 assertThat(loadedAnew.awaitState("live")).containsOnlyKeys("b");
@@ -166,7 +187,9 @@ final class LiveTablesIT {
     @Test
     void namesOnlyTheKeysOfTheCurrentToken() throws Exception {
         broker.topic("private", 1);
-        for (String key : Arrays.asList("zoe", "zoey", "room/1", null)) { put("private", 0, key, "x"); }
+        for (String key : Arrays.asList("zoe", "zoey", "room/1", null)) {
+            put("private", 0, key, "x");
+        }
         String narrow = issuer.token("{'keys':['zoe']}");
         try (TableClient table = new TableClient(issuer.socket(narrow), "'topic':'private'")) {
             assertThat(table.awaitState("live")).containsOnlyKeys("zoe");
@@ -187,20 +210,28 @@ final class LiveTablesIT {
     @Test
     void anEventStreamResumesByItsEventIdWithinTheTokensKeys() throws Exception {
         broker.topic("events", 1);
-        for (String key : List.of("a", "b", "secret")) { put("events", 0, key, "x"); }
+        for (String key : List.of("a", "b", "secret")) {
+            put("events", 0, key, "x");
+        }
         String token = issuer.token("{'keys':['a','b']}");
         List<String> first = firstEvent(token, "");
         assertThat(first.getFirst()).isEqualTo("event: rows");
-        assertThat(first.get(1)).contains("\"reset\":true", "\"a\"", "\"b\"", "live").doesNotContain("secret");
+        assertThat(first.get(1))
+                .contains("\"reset\":true", "\"a\"", "\"b\"", "live")
+                .doesNotContain("secret");
 
         put("events", 0, "secret", null);
         put("events", 0, "b", null);
-        assertThat(firstEvent(token, first.get(2).substring("id: ".length())).get(1)).startsWith("data: {\"rows\":[],\"removed\":[\"b\"],");
+        assertThat(firstEvent(token, first.get(2).substring("id: ".length())).get(1))
+                .startsWith("data: {\"rows\":[],\"removed\":[\"b\"],");
     }
 
     private static List<String> firstEvent(String token, String lastId) throws Exception {
-        HttpRequest request = issuer.request(token, "GET", "/v1/topics/events/records?mode=table", "").header("last-event-id", lastId).build();
-        try (Stream<String> lines = Http.CLIENT.send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
+        HttpRequest request = issuer.request(token, "GET", "/v1/topics/events/records?mode=table", "")
+                .header("last-event-id", lastId)
+                .build();
+        try (Stream<String> lines =
+                Http.CLIENT.send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
             return lines.filter(line -> !line.startsWith(":")).limit(3).toList();
         }
     }
@@ -208,12 +239,23 @@ final class LiveTablesIT {
     @Test
     void filtersAndDecodesRowsWithASchemaInTheBinaryProtocol() throws Exception {
         broker.topic("avro", 1);
-        AvroOrders.register(broker.httpPort(), "avro-value", "AVRO", "{'type':'record','name':'R','fields':[{'name':'status','type':'string'}]}".replace('\'', '"'));
-        issuer.post("/v1/topics/avro/records", "[{'key':'a','value':" + OPEN + ",'encode':true},{'key':'b','value':" + DONE + ",'encode':true}]");
+        AvroOrders.register(
+                broker.httpPort(),
+                "avro-value",
+                "AVRO",
+                "{'type':'record','name':'R','fields':[{'name':'status','type':'string'}]}".replace('\'', '"'));
+        issuer.post(
+                "/v1/topics/avro/records",
+                "[{'key':'a','value':" + OPEN + ",'encode':true},{'key':'b','value':" + DONE + ",'encode':true}]");
         try (Socket socket = Socket.open(Http.CLIENT, issuer.socketAddress("/v1/socket"), "tailrace.v1.bin")) {
             TokenIssuer.hello(socket, "none");
-            TokenIssuer.send(socket, "{'type':'table','id':1,'topic':'avro','credit':{'records':9,'bytes':999}" + ONLY_OPEN + "}");
-            assertThat(socket.next("rows").getJsonArray("rows")).singleElement().asString().contains("decoded", "status", "open");
+            TokenIssuer.send(
+                    socket,
+                    "{'type':'table','id':1,'topic':'avro','credit':{'records':9,'bytes':999}" + ONLY_OPEN + "}");
+            assertThat(socket.next("rows").getJsonArray("rows"))
+                    .singleElement()
+                    .asString()
+                    .contains("decoded", "status", "open");
         }
     }
 }

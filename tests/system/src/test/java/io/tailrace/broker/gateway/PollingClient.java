@@ -33,11 +33,16 @@ final class PollingClient {
         return new JsonObject(response.body());
     }
 
-    int status(String query) throws Exception { return post(query, secret).statusCode(); }
+    int status(String query) throws Exception {
+        return post(query, secret).statusCode();
+    }
 
     /** Sends frames that are written with single quotes. */
     void send(String... texts) throws Exception {
-        assertThat(json(post("op=send&n=" + sends++, secret + "\n" + String.join("\n", texts).replace('\'', '"')))).isEmpty();
+        assertThat(json(post(
+                        "op=send&n=" + sends++,
+                        secret + "\n" + String.join("\n", texts).replace('\'', '"'))))
+                .isEmpty();
     }
 
     /** Returns the next frame of this type. The close status comes as a frame of the type "close". */
@@ -47,7 +52,9 @@ final class PollingClient {
             if (frame == null) {
                 JsonObject response = json(post("op=poll&n=" + polls++, secret));
                 response.getJsonArray("frames").forEach(it -> frames.add((JsonObject) it));
-                if (response.containsKey("close")) { frames.add(response.put("type", "close")); }
+                if (response.containsKey("close")) {
+                    frames.add(response.put("type", "close"));
+                }
             } else if (type.equals(frame.getString("type"))) {
                 return frame;
             }

@@ -35,18 +35,27 @@ final class TableClient implements AutoCloseable {
         received = 0;
         resets = 0;
         removed.clear();
-        TokenIssuer.send(socket, "{'type':'table','id':1,'credit':{'records':4096,'bytes':500000},'token':'" + token + "'," + fields + "}");
+        TokenIssuer.send(
+                socket,
+                "{'type':'table','id':1,'credit':{'records':4096,'bytes':500000},'token':'" + token + "'," + fields
+                        + "}");
     }
 
-    Socket socket() { return socket; }
+    Socket socket() {
+        return socket;
+    }
 
     Map<String, String> awaitState(String wanted) throws InterruptedException {
-        while (!state.equals(wanted)) { take(); }
+        while (!state.equals(wanted)) {
+            take();
+        }
         return rows;
     }
 
     void awaitRows(Map<String, String> wanted) throws InterruptedException {
-        while (!awaitState("live").equals(wanted)) { take(); }
+        while (!awaitState("live").equals(wanted)) {
+            take();
+        }
     }
 
     private void take() throws InterruptedException {
@@ -61,14 +70,19 @@ final class TableClient implements AutoCloseable {
             removed.add((String) key);
         }
         JsonArray added = frame.getJsonArray("rows");
-        added.stream().map(JsonObject.class::cast).forEach(row -> rows.put(row.getString("key"), row.getString("value")));
+        added.stream()
+                .map(JsonObject.class::cast)
+                .forEach(row -> rows.put(row.getString("key"), row.getString("value")));
         received += added.size();
         state = frame.getString("state");
         token = frame.getString("token");
         int count = added.size() + frame.getJsonArray("removed").size();
-        TokenIssuer.send(socket, "{'type':'credit','id':1,'records':" + count + ",'bytes':" + frame.getLong("bytes") + "}");
+        TokenIssuer.send(
+                socket, "{'type':'credit','id':1,'records':" + count + ",'bytes':" + frame.getLong("bytes") + "}");
     }
 
     @Override
-    public void close() { socket.close(); }
+    public void close() {
+        socket.close();
+    }
 }

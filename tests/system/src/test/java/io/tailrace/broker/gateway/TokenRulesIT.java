@@ -128,7 +128,7 @@ public final class TokenRulesIT {
         put(rules, VALID, "GET,HEAD", "/ /console/:file /console/:version/ /openapi.json /asyncapi.json /v1/topics");
         put(rules, VALID, "GET", "/login /logout /rest/api/producerMsg"); // this node has them turned off
         put(rules, PUBLIC, "POST", "/v1/socket"); // as on a WebSocket, the rules of the frames apply
-put(rules, VALID, "HEAD", "/v1/topics/:topic/records"); // only checks the login
+        put(rules, VALID, "HEAD", "/v1/topics/:topic/records"); // only checks the login
         put(rules, READ_SOME, "GET", "/v1/topics/:topic/records");
         put(rules, READ_SOME, "POST", "/v1/topics/:topic/search");
         put(rules, READ_KEY, "GET,HEAD", "/v1/topics/:topic/value /v1/topics/:topic/presence");
@@ -229,7 +229,7 @@ put(rules, VALID, "HEAD", "/v1/topics/:topic/records"); // only checks the login
     private record FrameRule(Class<?> type, Set<Kind> allowed, String text, String answer) {}
 
     private static final String TABLE = "'type':'table','id':1,'topic':'news','credit':{'records':1,'bytes':1}";
-private static final String SUB = "'type':'sub','id':1,'topic':'news'";
+    private static final String SUB = "'type':'sub','id':1,'topic':'news'";
 
     /** Frames without a topic act only on subscriptions of the connection, and it has none here. */
     private static final List<FrameRule> FRAMES = List.of(
@@ -238,8 +238,8 @@ private static final String SUB = "'type':'sub','id':1,'topic':'news'";
             new FrameRule(ClientFrame.Subscribe.class, READ_SOME, SUB, "subbed"),
             new FrameRule(ClientFrame.Subscribe.class, READ_KEY, SUB + ",'filter':{'key':'k'},'presence':{}", "subbed"),
             new FrameRule(ClientFrame.OpenTable.class, READ_SOME, TABLE, "rows"),
-new FrameRule(ClientFrame.OpenTable.class, READ_KEY, TABLE + ",'filter':{'key':'k'}", "rows"),
-new FrameRule(ClientFrame.Subscribe.class, READ_ALL, SUB + ",'format':'batches'", "subbed"),
+            new FrameRule(ClientFrame.OpenTable.class, READ_KEY, TABLE + ",'filter':{'key':'k'}", "rows"),
+            new FrameRule(ClientFrame.Subscribe.class, READ_ALL, SUB + ",'format':'batches'", "subbed"),
             new FrameRule(ClientFrame.Subscribe.class, JOIN, SUB + ",'group':'pages-1'", "subbed"),
             new FrameRule(
                     ClientFrame.Share.class, JOIN, "'type':'share','id':1,'topic':'news','group':'pages-2'", "subbed"),

@@ -28,19 +28,23 @@ public final class UserRates {
     }
 
     /** The messages that are not stored. Each kind has an allowance of its own, so that it never delays records. */
-public enum Transient { SIGNAL, PRESENCE_UPDATE }
+    public enum Transient {
+        SIGNAL,
+        PRESENCE_UPDATE
+    }
 
-/** Charges one message and returns true, unless it would exceed the client's rate. */
-public boolean tryCharge(Visitor visitor, Transient kind, long nowNs) {
-int rate = visitor.token().map(Token::rate).orElse(0);
-return rate == 0 || tryCharge(kind + " " + visitor.identity(), TimeUnit.SECONDS.toNanos(1) / rate, nowNs);
-}
+    /** Charges one message and returns true, unless it would exceed the client's rate. */
+    public boolean tryCharge(Visitor visitor, Transient kind, long nowNs) {
+        int rate = visitor.token().map(Token::rate).orElse(0);
+        return rate == 0 || tryCharge(kind + " " + visitor.identity(), TimeUnit.SECONDS.toNanos(1) / rate, nowNs);
+    }
 
-private synchronized boolean tryCharge(String account, long costNs, long nowNs) {
-return fullAtNs.getOrDefault(account, nowNs) - nowNs + costNs <= BURST_NS && charge(account, costNs, nowNs) == 0;
-}
+    private synchronized boolean tryCharge(String account, long costNs, long nowNs) {
+        return fullAtNs.getOrDefault(account, nowNs) - nowNs + costNs <= BURST_NS
+                && charge(account, costNs, nowNs) == 0;
+    }
 
-private synchronized long charge(String user, long costNs, long nowNs) {
+    private synchronized long charge(String user, long costNs, long nowNs) {
         if (fullAtNs.size() >= purgeSize) {
             fullAtNs.values().removeIf(at -> at - nowNs <= 0);
             purgeSize = Math.max(MIN_PURGE_SIZE, 2 * fullAtNs.size());

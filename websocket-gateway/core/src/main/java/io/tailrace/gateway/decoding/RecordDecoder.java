@@ -145,12 +145,7 @@ public final class RecordDecoder {
             return new Decoded.Part(schema.id(), known.isAllowed ? schema.type() : null, null, known.problem);
         }
         try {
-            SchemaFrame frame = header == null
-                    ? SchemaFrame.read(schema.type(), bytes)
-                    : SchemaFrame.read(schema.type(), header, bytes);
-            int limit = Math.clamp(
-                    (long) JSON_PER_STORED_BYTE * bytes.remaining(), MIN_JSON_LIMIT, ParsedSchema.MAX_JSON_LENGTH);
-            String json = known.parsed.toJson(frame.payload(), frame.messageIndex(), limit);
+            String json = toJson(known.parsed, header, bytes);
             return new Decoded.Part(schema.id(), schema.type(), ByteBuffer.wrap(json.getBytes(UTF_8)), null);
         } catch (InvalidDataException misfit) {
             return new Decoded.Part(
@@ -159,6 +154,15 @@ public final class RecordDecoder {
                     null,
                     "the bytes do not match schema " + schema.id() + ": " + misfit.getMessage());
         }
+    }
+
+    static String toJson(ParsedSchema schema, @Nullable ByteBuffer header, ByteBuffer bytes) {
+        SchemaFrame frame = header == null
+                ? SchemaFrame.read(schema.type(), bytes)
+                : SchemaFrame.read(schema.type(), header, bytes);
+        int limit = Math.clamp(
+                (long) JSON_PER_STORED_BYTE * bytes.remaining(), MIN_JSON_LIMIT, ParsedSchema.MAX_JSON_LENGTH);
+        return schema.toJson(frame.payload(), frame.messageIndex(), limit);
     }
 
     private static Decoded.Part failed(int id, String error) {

@@ -16,6 +16,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.json.Json;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the JSON of new records to the format of the newest schema of a subject. The schema's id precedes the payload. */
@@ -62,9 +63,13 @@ public final class RecordEncoder {
      * just have been registered through another node.
      */
     public Future<List<NewRecord>> encode(List<NewRecord> records) {
-        return onWorker(records).recover(misfit -> schemas.lag().catchUp().transform(caughtUp -> {
+        return withCurrentSchemas(schemas.lag(), () -> onWorker(records));
+    }
+
+    static <T> Future<T> withCurrentSchemas(RegistryLag lag, Supplier<Future<T>> work) {
+        return work.get().recover(misfit -> lag.catchUp().transform(caughtUp -> {
             if (caughtUp.succeeded()) {
-                return onWorker(records);
+                return work.get();
             }
             return Future.failedFuture(new EncodingException(
                     ErrorCode.UNAVAILABLE, "the registry is unavailable, and on this node " + misfit.getMessage()));

@@ -48,6 +48,11 @@ public final class TopicSchemas {
         return new TopicSchemas(lag, topic, visitor.administers() ? ALL : NONE);
     }
 
+    /** Returns only the schemas of the topic's own subjects, which all its readers may use. */
+    static TopicSchemas own(RegistryLag lag, TopicImage topic) {
+        return new TopicSchemas(lag, topic, NONE);
+    }
+
     RegistryLag lag() {
         return lag;
     }

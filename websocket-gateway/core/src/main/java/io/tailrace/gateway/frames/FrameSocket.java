@@ -81,8 +81,8 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
     private boolean begunIsPacked;
     private boolean closing;
 
-/** Whether the current read of the socket has completed a message or a control frame. */
-private boolean hasReadMessage;
+    /** Whether the current read of the socket has completed a message or a control frame. */
+    private boolean hasReadMessage;
 
     /** Receives the events of a socket. */
     public interface Listener {
@@ -95,8 +95,8 @@ private boolean hasReadMessage;
 
         default void onPong(ByteBuf content) {}
 
-/** Called when bytes have arrived that complete no message. */
-default void onPartialMessage() {}
+        /** Called when bytes have arrived that complete no message. */
+        default void onPartialMessage() {}
 
         /** The client has sent a close frame. Called before {@link #onClosing}. @param status of the frame, or -1 */
         default void onGoodbye(int status) {}
@@ -167,23 +167,27 @@ default void onPartialMessage() {}
 
     /** Counts the socket towards an end user's share of the memory. Returns false if that share has no room. */
     @Override
-public boolean tryAssign(String user) {
+    public boolean tryAssign(String user) {
         return ConnectionMemory.tryAssign(channel.channel(), user);
     }
 
     @Override
-public String name() { return "websocket"; }
+    public String name() {
+        return "websocket";
+    }
 
-@Override
-public FrameWriter writer(SocketFlusher flusher, boolean binary, Runnable onDrained, BooleanSupplier mayWrite) { return new SocketWriter(this, flusher, binary, onDrained, mayWrite); }
+    @Override
+    public FrameWriter writer(SocketFlusher flusher, boolean binary, Runnable onDrained, BooleanSupplier mayWrite) {
+        return new SocketWriter(this, flusher, binary, onDrained, mayWrite);
+    }
 
-/** Whether the peer accepts compressed messages. */
+    /** Whether the peer accepts compressed messages. */
     boolean takesPacked() {
         return inflate != null;
     }
 
     @Override
-public void listen(Listener receiver) {
+    public void listen(Listener receiver) {
         listener = receiver;
     }
 
@@ -194,23 +198,23 @@ public void listen(Listener receiver) {
 
     /** Whether the socket is closing or closed, so that nothing may be written. */
     @Override
-public boolean isClosed() {
+    public boolean isClosed() {
         return closing || !channel.channel().isActive();
     }
 
     /** Stops reading until {@link #resume}. Messages that were already read still reach the listener. */
     @Override
-public void pause() {
+    public void pause() {
         channel.channel().config().setAutoRead(false);
     }
 
     @Override
-public void resume() {
+    public void resume() {
         channel.channel().config().setAutoRead(true);
     }
 
     @Override
-public void close(int status, String reason) {
+    public void close(int status, String reason) {
         if (!isClosed()) {
             listener.onClosing();
             closing = true;
@@ -234,7 +238,7 @@ public void close(int status, String reason) {
         try {
             if (message instanceof WebSocketFrame frame) {
                 hasReadMessage |= frame.isFinalFragment();
-context.dispatch(frame, this::onFrame);
+                context.dispatch(frame, this::onFrame);
             }
         } finally {
             ReferenceCountUtil.release(message);
@@ -242,12 +246,14 @@ context.dispatch(frame, this::onFrame);
     }
 
     @Override
-public void channelReadComplete(ChannelHandlerContext same) {
-if (!hasReadMessage && !closing) { context.dispatch(read -> listener.onPartialMessage()); }
-hasReadMessage = false;
-}
+    public void channelReadComplete(ChannelHandlerContext same) {
+        if (!hasReadMessage && !closing) {
+            context.dispatch(read -> listener.onPartialMessage());
+        }
+        hasReadMessage = false;
+    }
 
-private void onFrame(WebSocketFrame frame) {
+    private void onFrame(WebSocketFrame frame) {
         if (isOutOfOrder(frame)) {
             close(PROTOCOL_ERROR, "a reserved bit is set");
         } else if (frame instanceof CloseWebSocketFrame close) {

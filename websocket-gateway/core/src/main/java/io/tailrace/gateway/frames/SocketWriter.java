@@ -188,12 +188,12 @@ public final class SocketWriter implements FrameWriter {
      * again.
      */
     @Override
-public boolean isFull() {
+    public boolean isFull() {
         return rest != null || !channel.channel().isWritable();
     }
 
     @Override
-public void send(ServerFrame frame) {
+    public void send(ServerFrame frame) {
         byte[] bytes = binary ? BinaryFrames.bytes(frame) : null;
         if (bytes != null) {
             send(new Message(BINARY, bytes, Unpooled.EMPTY_BUFFER));
@@ -208,14 +208,14 @@ public void send(ServerFrame frame) {
      * is shared between sockets.
      */
     @Override
-public byte[] dataHead(long id) {
+    public byte[] dataHead(long id) {
         byte[][] first = binary ? BINARY_HEADS : JSON_HEADS;
         return id >= 0 && id < first.length ? first[(int) id] : dataHead(binary, id);
     }
 
     /** Like {@link #dataHead}, but encoded as the first block of a DEFLATE stream, for {@link #sendPacked}. */
     @Override
-public byte[] packedDataHead(long id) {
+    public byte[] packedDataHead(long id) {
         byte[][] first = binary ? PACKED_BINARY_HEADS : PACKED_JSON_HEADS;
         return id >= 0 && id < first.length ? first[(int) id] : Deflate.stored(dataHead(binary, id));
     }
@@ -243,7 +243,7 @@ public byte[] packedDataHead(long id) {
      * compression.
      */
     @Override
-public View view(Filter filter) {
+    public View view(Filter filter) {
         return new View(binary ? Encoding.BINARY_FRAME : Encoding.JSON_FRAME, filter, socket.takesPacked());
     }
 
@@ -252,20 +252,22 @@ public View view(Filter filter) {
      * other sockets.
      */
     @Override
-public void send(byte[] head, Buffer body) {
+    public void send(byte[] head, Buffer body) {
         send(new Message(binary ? BINARY : TEXT, head, ((BufferInternal) body).getByteBuf()));
     }
 
     /** Like {@link #send(byte[], Buffer)}, where both parts are pieces of a DEFLATE stream. */
     @Override
-public void sendPacked(byte[] head, Buffer body) {
+    public void sendPacked(byte[] head, Buffer body) {
         send(new Message(PACKED | (binary ? BINARY : TEXT), head, ((BufferInternal) body).getByteBuf()));
     }
 
     @Override
-public void sendText(byte[] head, Buffer body) { send(new Message(socket.takesPacked() ? PACKED | TEXT : TEXT, head, ((BufferInternal) body).getByteBuf())); }
+    public void sendText(byte[] head, Buffer body) {
+        send(new Message(socket.takesPacked() ? PACKED | TEXT : TEXT, head, ((BufferInternal) body).getByteBuf()));
+    }
 
-private void send(Message message) {
+    private void send(Message message) {
         if (!mayWrite.getAsBoolean()) {
             return;
         }
@@ -314,7 +316,7 @@ private void send(Message message) {
 
     /** Sends the queued messages now instead of in the next combined write, because the socket is about to close. */
     @Override
-public void hurry() {
+    public void hurry() {
         leave();
     }
 
@@ -356,7 +358,7 @@ public void hurry() {
 
     /** Resumes sending when the socket has become writable again. */
     @Override
-public void onWritable() {
+    public void onWritable() {
         if (!mayWrite.getAsBoolean()) {
             return;
         }
@@ -373,7 +375,7 @@ public void onWritable() {
 
     /** Sends a ping, which may go between the fragments of a message. */
     @Override
-public void ping() {
+    public void ping() {
         gather(new Message(PING, NOTHING, Unpooled.EMPTY_BUFFER), 0);
     }
 
@@ -382,7 +384,7 @@ public void ping() {
      * received them.
      */
     @Override
-public void ping(long number) {
+    public void ping(long number) {
         send(new Message(PING, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), Unpooled.EMPTY_BUFFER));
     }
 

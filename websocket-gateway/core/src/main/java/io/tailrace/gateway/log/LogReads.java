@@ -355,7 +355,7 @@ public final class LogReads {
     }
 
     /** Copies the records to the heap, which blocks, and releases them. */
-public static ByteBuffer copyAndRelease(LogRead.Records records) {
+    public static ByteBuffer copyAndRelease(LogRead.Records records) {
         return copyAndRelease(records, null);
     }
 
@@ -428,10 +428,12 @@ public static ByteBuffer copyAndRelease(LogRead.Records records) {
      * Returns the start offset and the last stable offset of each partition, omitting those that are unavailable. Never
      * fails.
      */
-    public Future<List<Range>> ranges(TopicImage topic, List<Integer> partitions) { return ranges(logs, topic, partitions); }
+    public Future<List<Range>> ranges(TopicImage topic, List<Integer> partitions) {
+        return ranges(logs, topic, partitions);
+    }
 
-/** Like {@link #ranges(TopicImage, List)}, on any context. */
-public static Future<List<Range>> ranges(LogShards logs, TopicImage topic, List<Integer> partitions) {
+    /** Like {@link #ranges(TopicImage, List)}, on any context. */
+    public static Future<List<Range>> ranges(LogShards logs, TopicImage topic, List<Integer> partitions) {
         List<ListOffsets.Part> parts = new ArrayList<>();
         for (int partition : partitions) {
             PartitionKey key = PartitionKey.of(topic, partition);

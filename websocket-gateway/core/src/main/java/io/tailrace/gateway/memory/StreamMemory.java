@@ -53,11 +53,12 @@ public final class StreamMemory implements SendQueue.Client {
     }
 
     /** Like {@link #tryOpen}, for a response that cannot be refused. */
-public static StreamMemory open(HttpServerRequest request, ContextInternal context) {
-return new StreamMemory(request, context, GatewayMemory.ofThisProcess().reserve(Use.CONNECTIONS, "", STREAM_BYTES));
-}
+    public static StreamMemory open(HttpServerRequest request, ContextInternal context) {
+        return new StreamMemory(
+                request, context, GatewayMemory.ofThisProcess().reserve(Use.CONNECTIONS, "", STREAM_BYTES));
+    }
 
-/** Sets the task that runs when all bytes are sent after {@link #isFull} has returned true. */
+    /** Sets the task that runs when all bytes are sent after {@link #isFull} has returned true. */
     public void onDrained(Runnable task) {
         onDrained = task;
     }

@@ -113,15 +113,25 @@ public sealed interface ClientFrame {
 
     record Unwatch(long id) implements ClientFrame {}
 
-/**
- * Opens a live table.
- *
- * @param token describes the rows that the client has; empty for none
- * @param everyMs the pause after each round of changes
- * @param records the initial credit
- * @param bytes the initial credit
- */
-record OpenTable(long id, String topic, Partitions partitions, Filter filter, String token, long everyMs, long records, long bytes, boolean decode) implements ClientFrame {}
+    /**
+     * Opens a live table.
+     *
+     * @param token describes the rows that the client has; empty for none
+     * @param everyMs the pause after each round of changes
+     * @param records the initial credit
+     * @param bytes the initial credit
+     */
+    record OpenTable(
+            long id,
+            String topic,
+            Partitions partitions,
+            Filter filter,
+            String token,
+            long everyMs,
+            long records,
+            long bytes,
+            boolean decode)
+            implements ClientFrame {}
 
     /**
      * Joins a share group. The member holds the records that it receives until it acknowledges them.

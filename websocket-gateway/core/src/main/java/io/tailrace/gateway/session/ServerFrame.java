@@ -32,7 +32,8 @@ public sealed interface ServerFrame {
             Optional<Long> expiresMs,
             List<String> nodes,
             List<Integer> liveNodes,
-            String user, List<String> features)
+            String user,
+            List<String> features)
             implements ServerFrame {
 
         public static final List<String> FEATURES =
@@ -46,7 +47,8 @@ public sealed interface ServerFrame {
                 Optional<Boolean> resumed,
                 Optional<Long> expiresMs,
                 List<String> nodes,
-                List<Integer> liveNodes, String user) {
+                List<Integer> liveNodes,
+                String user) {
             this(connection, node, limits, resumed, expiresMs, nodes, liveNodes, user, FEATURES);
         }
     }

@@ -15,12 +15,14 @@ public interface Delivery {
 
     /** Reserves the memory of a subscription, or returns null if the node or the user has none left. */
     static GatewayMemory.@Nullable Reservation tryReserve(Visitor visitor, Filter filter, int partitions) {
-        return GatewayMemory.ofThisProcess().tryReserve(GatewayMemory.Use.SUBSCRIPTIONS, visitor.endUser(), heapBytes(filter, partitions));
+        return GatewayMemory.ofThisProcess()
+                .tryReserve(GatewayMemory.Use.SUBSCRIPTIONS, visitor.endUser(), heapBytes(filter, partitions));
     }
 
     static long heapBytes(Filter filter, int partitions) {
         KeyScope scope = filter.keys();
-        long furtherKeys = scope == null ? 0 : scope.keys().size() + scope.beginnings().size() - 1;
+        long furtherKeys =
+                scope == null ? 0 : scope.keys().size() + scope.beginnings().size() - 1;
         return GatewayMemory.subscriptionBytes(partitions) + KEY_BYTES * furtherKeys * partitions;
     }
 

@@ -50,7 +50,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
     private View view;
     private LogReads.Form form;
     private final Outlet outlet;
-private final GatewayMemory.Reservation memory;
+    private final GatewayMemory.Reservation memory;
     private final SubscriptionMachine<Buffer> machine;
 
     /** Events that arrived while effects were being performed; null if there are none. */
@@ -82,8 +82,15 @@ private final GatewayMemory.Reservation memory;
     private long reportedSum;
 
     /** @param memory is released when the subscription ends */
-public SubscriptionHost(
-            EventLoopServices loop, TopicImage topic, View view, Pace pace, Credit credit, Outlet outlet, GatewayMemory.Reservation memory) { this.memory = memory;
+    public SubscriptionHost(
+            EventLoopServices loop,
+            TopicImage topic,
+            View view,
+            Pace pace,
+            Credit credit,
+            Outlet outlet,
+            GatewayMemory.Reservation memory) {
+        this.memory = memory;
         this.loop = loop;
         this.topic = topic;
         this.view = view;
@@ -102,8 +109,6 @@ public SubscriptionHost(
         loop.growth().add(topic.id(), this);
     }
 
-    
-
     void grow(int count) {
         if (count <= partitionCount) {
             return;
@@ -111,7 +116,7 @@ public SubscriptionHost(
         Map<Integer, StartPoint> added = new TreeMap<>();
         followed.among(count).forEach(partition -> added.put(partition, new StartPoint.Earliest()));
         memory.resize(Delivery.heapBytes(view.filter(), added.size()));
-followed.among(partitionCount).forEach(added::remove);
+        followed.among(partitionCount).forEach(added::remove);
         partitionCount = count;
         if (!added.isEmpty()) {
             on(new SubscriptionEvent.PartitionsAdded<>(added));
@@ -165,7 +170,7 @@ followed.among(partitionCount).forEach(added::remove);
      * resume at its last matching record, which retention may have deleted.
      */
     @Override
-public void reportPositions() {
+    public void reportPositions() {
         if (left || !opened || view.filter().isAll() || outlet.isFull()) {
             return;
         }
@@ -187,18 +192,18 @@ public void reportPositions() {
     }
 
     @Override
-public String topic() {
+    public String topic() {
         return topic.name();
     }
 
     @Override
-public Filter filter() {
+    public Filter filter() {
         return view.filter();
     }
 
     /** Continues from the current positions with a filter that matches all that the current one does, and more. */
     @Override
-public void widen(Filter wider) {
+    public void widen(Filter wider) {
         Map<Integer, Position> served = new TreeMap<>();
         for (int partition : machine.positions().keySet()) {
             Position position = loop.tails().served(this, key(partition), view);
@@ -207,7 +212,8 @@ public void widen(Filter wider) {
                 loop.tails().leave(this, key(partition), view);
             }
         }
-        view = view.with(wider); memory.resize(Delivery.heapBytes(wider, Math.max(1, machine.positions().size())));
+        view = view.with(wider);
+        memory.resize(Delivery.heapBytes(wider, Math.max(1, machine.positions().size())));
         form = new LogReads.Form(view, form.latestPerKey());
         served.forEach(this::onTailMissed);
     }
@@ -223,12 +229,12 @@ public void widen(Filter wider) {
     }
 
     @Override
-public void addCredit(long records, long bytes) {
+    public void addCredit(long records, long bytes) {
         on(new SubscriptionEvent.CreditAdded<>(records, bytes));
     }
 
     @Override
-public void socketDrained() {
+    public void socketDrained() {
         releaseHeld();
         if (!isFull()) {
             on(new SubscriptionEvent.SocketDrained<>());
@@ -267,7 +273,7 @@ public void socketDrained() {
     }
 
     @Override
-public void close() {
+    public void close() {
         leave();
         on(new SubscriptionEvent.Closed<>());
     }
@@ -381,7 +387,8 @@ public void close() {
     private void leave() {
         releaseHeld();
         if (!left) {
-            left = true; memory.close();
+            left = true;
+            memory.close();
             loop.growth().remove(topic.id(), this);
             loop.metrics().subscriptions(opened ? -1 : 0);
             if (opened) {

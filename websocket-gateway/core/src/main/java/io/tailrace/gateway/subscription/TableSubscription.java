@@ -51,7 +51,13 @@ public final class TableSubscription implements Delivery {
     private boolean isClosed;
 
     /** Opens the table. Nothing is sent before {@link #start}. */
-    public TableSubscription(EventLoopServices loop, Context context, Params params, Credit credit, Output output, GatewayMemory.Reservation memory) {
+    public TableSubscription(
+            EventLoopServices loop,
+            Context context,
+            Params params,
+            Credit credit,
+            Output output,
+            GatewayMemory.Reservation memory) {
         this.loop = loop;
         this.context = context;
         this.params = params;
@@ -112,8 +118,10 @@ public final class TableSubscription implements Delivery {
     private void requestPage() {
         if (!isClosed && !reading.isWaiting && pauseTimer < 0 && credit.isLeft() && hasRoom()) {
             reading.isWaiting = true;
-            reading.reader.request(reading.bookmark,
-                    new Credit.Grant(Math.clamp(credit.records(), 1, PAGE_ROWS), Math.clamp(credit.bytes(), 1, PAGE_BYTES)));
+            reading.reader.request(
+                    reading.bookmark,
+                    new Credit.Grant(
+                            Math.clamp(credit.records(), 1, PAGE_ROWS), Math.clamp(credit.bytes(), 1, PAGE_BYTES)));
         }
     }
 
@@ -161,10 +169,14 @@ public final class TableSubscription implements Delivery {
     }
 
     @Override
-    public String topic() { return params.topic.name(); }
+    public String topic() {
+        return params.topic.name();
+    }
 
     @Override
-    public Filter filter() { return reading.view.filter(); }
+    public Filter filter() {
+        return reading.view.filter();
+    }
 
     @Override
     public void widen(Filter wider) {

@@ -74,9 +74,11 @@ final class Changes {
         }
     }
 
-    void forgetOlderHalf() { forgetUpTo((forgotten + last + 1) / 2); }
+    void forgetOlderHalf() {
+        forgetUpTo((forgotten + last + 1) / 2);
+    }
 
-long heapBytes() {
+    long heapBytes() {
         return heapBytes;
     }
 

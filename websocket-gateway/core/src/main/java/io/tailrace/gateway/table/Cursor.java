@@ -6,18 +6,18 @@ import org.jspecify.annotations.Nullable;
 
 /** How far a client has read a table. This is all that the node keeps of the client's rows. */
 sealed interface Cursor {
-/** Returns the size of the parts that have no fixed size. */
-default long heapBytes() {
-return switch (this) {
-case Start it -> heapBytes(it.token);
-case Snapshot it -> heapBytes(it.resumed) + (it.afterKey == null ? 0 : it.afterKey.remaining());
-case Round it -> 0;
-};
-}
+    /** Returns the size of the parts that have no fixed size. */
+    default long heapBytes() {
+        return switch (this) {
+            case Start it -> heapBytes(it.token);
+            case Snapshot it -> heapBytes(it.resumed) + (it.afterKey == null ? 0 : it.afterKey.remaining());
+            case Round it -> 0;
+        };
+    }
 
-private static long heapBytes(@Nullable TableToken token) {
-return token == null ? 0 : 80L * token.positions().size();
-}
+    private static long heapBytes(@Nullable TableToken token) {
+        return token == null ? 0 : 80L * token.positions().size();
+    }
 
     /** The client has got nothing yet. It has the rows that its token describes, if any. */
     record Start(@Nullable TableToken token) implements Cursor {}
@@ -28,7 +28,8 @@ return token == null ? 0 : 80L * token.positions().size();
      * @param since the last change before the snapshot began
      * @param resumed if not null, only the keys that were written since this token are sent
      */
-    record Snapshot(long selection, long since, @Nullable ByteBuffer afterKey, @Nullable TableToken resumed) implements Cursor {}
+    record Snapshot(long selection, long since, @Nullable ByteBuffer afterKey, @Nullable TableToken resumed)
+            implements Cursor {}
 
     /**
      * The client gets the changes after {@code since} up to {@code end}, and has those up to {@code at}.

@@ -22,12 +22,14 @@ final class PageCache {
 
     TablePage get(Selection selection, Cursor cursor, Credit.Grant credit) {
         // Rounding lets clients with similar credit share their pages.
-        Credit.Grant limit = new Credit.Grant(Integer.highestOneBit(credit.records()), Integer.highestOneBit(credit.bytes()));
+        Credit.Grant limit =
+                new Credit.Grant(Integer.highestOneBit(credit.records()), Integer.highestOneBit(credit.bytes()));
         Key key = new Key(selection.id, selection.changes.last(), selection.isPartial(), cursor, limit);
         TablePage page = pages.get(key);
         if (page == null) {
             page = selection.page(cursor, limit);
-            pages.put(key, page); heapBytes += heapBytes(key, page);
+            pages.put(key, page);
+            heapBytes += heapBytes(key, page);
             while (heapBytes > maxBytes) {
                 Map.Entry<Key, TablePage> oldest = pages.pollFirstEntry();
                 heapBytes -= heapBytes(oldest.getKey(), oldest.getValue());
@@ -37,7 +39,10 @@ final class PageCache {
     }
 
     private static long heapBytes(Key key, TablePage page) {
-        return OVERHEAD_BYTES + key.cursor.heapBytes() + page.next.heapBytes() + Math.max(page.bytes(), page.body().length());
+        return OVERHEAD_BYTES
+                + key.cursor.heapBytes()
+                + page.next.heapBytes()
+                + Math.max(page.bytes(), page.body().length());
     }
 
     void clear() {

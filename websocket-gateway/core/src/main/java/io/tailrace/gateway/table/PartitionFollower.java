@@ -129,7 +129,8 @@ final class PartitionFollower {
         if (read.succeeded()) {
             answeredMs = SteadyClock.nowMs();
         } else if (!isFailing) {
-            boolean isExpected = read.cause() instanceof RetriableException && !(read.cause() instanceof CorruptRecordException);
+            boolean isExpected =
+                    read.cause() instanceof RetriableException && !(read.cause() instanceof CorruptRecordException);
             LOG.atLevel(isExpected ? Level.DEBUG : Level.WARN)
                     .setCause(read.cause())
                     .log("{}: a read for a table failed, and is retried", partition.topicPartition());
@@ -143,15 +144,18 @@ final class PartitionFollower {
         }
     }
 
-    private Future<Void> fetch(Position from, long deadlineMs, int maxBytes, BiConsumer<Read.Result, ByteBuffer> handler) {
-        return RegistryLag.<Void>retrying(() -> LogReads.ask(node.logs(), partition, from, new ReadGate(1), deadlineMs, maxBytes)
-                .map(result -> {
-                    ByteBuffer batches = LogReads.copyAndRelease(result.records());
-                    if (!host.isClosed() && accept(from, result)) {
-                        handler.accept(result, batches);
-                    }
-                    return result;
-                }).mapEmpty())
+    private Future<Void> fetch(
+            Position from, long deadlineMs, int maxBytes, BiConsumer<Read.Result, ByteBuffer> handler) {
+        return RegistryLag.<Void>retrying(
+                        () -> LogReads.ask(node.logs(), partition, from, new ReadGate(1), deadlineMs, maxBytes)
+                                .map(result -> {
+                                    ByteBuffer batches = LogReads.copyAndRelease(result.records());
+                                    if (!host.isClosed() && accept(from, result)) {
+                                        handler.accept(result, batches);
+                                    }
+                                    return result;
+                                })
+                                .mapEmpty())
                 .onFailure(failure -> LogReads.reportDamage(node.logs(), partition, from, failure));
     }
 
@@ -208,7 +212,10 @@ final class PartitionFollower {
         if (from == PartitionRows.NO_AUDIT) {
             return Future.succeededFuture();
         }
-        return fetch(Position.at(from), 0, rows.isInDoubt() ? CATCH_UP_BYTES : WAITING_BYTES,
+        return fetch(
+                Position.at(from),
+                0,
+                rows.isInDoubt() ? CATCH_UP_BYTES : WAITING_BYTES,
                 (result, batches) -> rows.audit(from, aborted(result), batches, result.lastStableOffset()));
     }
 

@@ -39,7 +39,7 @@ final class PartitionRows {
 
     private Position position = Position.at(0);
     private long logStart;
-private long logStartHash;
+    private long logStartHash;
 
     /** From this offset on, the table knows every key that was written or deleted. */
     private long completeFrom;
@@ -72,7 +72,8 @@ private long logStartHash;
     }
 
     /** Returns a hash of the log start offset, which is 0 for a log that has lost nothing. */
-long logStartHash() { return logStartHash;
+    long logStartHash() {
+        return logStartHash;
     }
 
     /**
@@ -124,9 +125,11 @@ long logStartHash() { return logStartHash;
 
     /** Removes the versions that retention has deleted. */
     void startAt(long offset) {
-        if (offset <= logStart) { return; }
-logStart = offset;
-logStartHash = TableToken.hash(partition, offset);
+        if (offset <= logStart) {
+            return;
+        }
+        logStart = offset;
+        logStartHash = TableToken.hash(partition, offset);
         while (oldest != null && oldest.offset < logStart) {
             remove(oldest);
         }

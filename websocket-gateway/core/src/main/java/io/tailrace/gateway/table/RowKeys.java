@@ -9,7 +9,12 @@ final class RowKeys {
     private RowKeys() {}
 
     static byte[] of(@Nullable ByteBuffer key) {
-        return key == null ? new byte[0] : ByteBuffer.allocate(1 + key.remaining()).position(1).put(key.duplicate()).array();
+        return key == null
+                ? new byte[0]
+                : ByteBuffer.allocate(1 + key.remaining())
+                        .position(1)
+                        .put(key.duplicate())
+                        .array();
     }
 
     static @Nullable ByteBuffer original(byte[] stored) {

@@ -29,7 +29,8 @@ final class Rows {
         this.listener = listener;
     }
 
-    @Nullable Version get(byte[] key) {
+    @Nullable
+    Version get(byte[] key) {
         return current.get(key);
     }
 
@@ -38,7 +39,8 @@ final class Rows {
     }
 
     /** Sets or removes the version of a key in one partition, and returns the one that was there. */
-    @Nullable Version replace(byte[] key, int partition, @Nullable Version added) {
+    @Nullable
+    Version replace(byte[] key, int partition, @Nullable Version added) {
         // The map would keep the array of the first key, so the entry is replaced too.
         Version before = current.remove(key);
         hidingTombstones -= hashIfHiding(before);

@@ -41,7 +41,10 @@ final class Selection {
         this.view = view;
         this.viewHash = viewHash;
         this.changes = new Changes(memory);
-        for (KeyIndex.Entry range : KeyIndex.entries(view.filter())) { byte[] start = RowKeys.of(range.text()); ranges.put(start, new KeyIndex.Entry(ByteBuffer.wrap(start), range.isWhole())); }
+        for (KeyIndex.Entry range : KeyIndex.entries(view.filter())) {
+            byte[] start = RowKeys.of(range.text());
+            ranges.put(start, new KeyIndex.Entry(ByteBuffer.wrap(start), range.isWhole()));
+        }
         if (!view.filter().restrictsKey()) {
             ranges.put(new byte[0], new KeyIndex.Entry(ByteBuffer.allocate(0), false));
         }
@@ -51,9 +54,11 @@ final class Selection {
         return ranges.values();
     }
 
-    boolean isPartial() { return table.isPartial(); }
+    boolean isPartial() {
+        return table.isPartial();
+    }
 
-boolean mayMatch(@Nullable Version version) {
+    boolean mayMatch(@Nullable Version version) {
         try {
             return version != null && version.matches(id, view);
         } catch (RuntimeException schemaUnknown) {

@@ -60,8 +60,11 @@ final class Table {
 
     Selection select(View view) {
         return selections.computeIfAbsent(view, first -> {
-            Selection added = new Selection(this, view, TableToken.hash(source.topicId, source.partitions, view), memory);
-            added.ranges().forEach(range -> selectionsByKey.computeIfAbsent(range, key -> new LinkedHashSet<>()).add(added));
+            Selection added =
+                    new Selection(this, view, TableToken.hash(source.topicId, source.partitions, view), memory);
+            added.ranges().forEach(range -> selectionsByKey
+                    .computeIfAbsent(range, key -> new LinkedHashSet<>())
+                    .add(added));
             return added;
         });
     }
@@ -90,7 +93,8 @@ final class Table {
         }
     }
 
-    private void offer(@Nullable Set<Selection> candidates, ByteBuffer key, @Nullable Version before, @Nullable Version after) {
+    private void offer(
+            @Nullable Set<Selection> candidates, ByteBuffer key, @Nullable Version before, @Nullable Version after) {
         if (candidates != null) {
             for (Selection selection : candidates) {
                 if (selection.mayMatch(after) || selection.mayMatch(before)) {
@@ -134,7 +138,8 @@ final class Table {
         return isExact()
                 && token.fingerprint() == fingerprint(viewHash)
                 && partitions.keySet().containsAll(token.positions().keySet())
-                && partitions.entrySet().stream().allMatch(it -> it.getValue().knowsChangesSince(token.position(it.getKey())));
+                && partitions.entrySet().stream()
+                        .allMatch(it -> it.getValue().knowsChangesSince(token.position(it.getKey())));
     }
 
     private boolean isExact() {
@@ -142,7 +147,11 @@ final class Table {
     }
 
     private long fingerprint(long viewHash) {
-        return viewHash + rows.hidingTombstones() + partitions.values().stream().mapToLong(PartitionRows::logStartHash).sum();
+        return viewHash
+                + rows.hidingTombstones()
+                + partitions.values().stream()
+                        .mapToLong(PartitionRows::logStartHash)
+                        .sum();
     }
 
     void clear() {

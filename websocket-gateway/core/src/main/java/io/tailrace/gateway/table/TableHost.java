@@ -41,26 +41,42 @@ final class TableHost {
         this.table = new Table(source, memory);
     }
 
-    Table.Source source() { return source; }
+    Table.Source source() {
+        return source;
+    }
 
-    Table table() { return table; }
+    Table table() {
+        return table;
+    }
 
-    String topicName() { return topic.name(); }
+    String topicName() {
+        return topic.name();
+    }
 
-    long deleteRetentionMs() { return deleteRetentionMs; }
+    long deleteRetentionMs() {
+        return deleteRetentionMs;
+    }
 
-    long heapBytes() { return table.rows().heapBytes(); }
+    long heapBytes() {
+        return table.rows().heapBytes();
+    }
 
-    boolean isLoaded() { return isLoaded; }
+    boolean isLoaded() {
+        return isLoaded;
+    }
 
-    boolean isClosed() { return isClosed || node.isClosed(); }
+    boolean isClosed() {
+        return isClosed || node.isClosed();
+    }
 
     boolean isIdle() {
         return arrived.isEmpty() && syncing.isEmpty() && table.selections().isEmpty();
     }
 
     /** Returns the time at which a reader last left. */
-    long usedMs() { return usedMs; }
+    long usedMs() {
+        return usedMs;
+    }
 
     /** Applies the topic's current settings, and follows its new partitions. */
     void update(TopicImage current, long retentionMs) {
@@ -68,8 +84,8 @@ final class TableHost {
         deleteRetentionMs = retentionMs;
         for (int partition : source.partitions().among(topic.partitions().size())) {
             if (!isClosed && !followers.containsKey(partition)) {
-                PartitionFollower follower =
-                        new PartitionFollower(node, this, PartitionKey.of(topic, partition), table.addPartition(partition));
+                PartitionFollower follower = new PartitionFollower(
+                        node, this, PartitionKey.of(topic, partition), table.addPartition(partition));
                 followers.put(partition, follower);
                 node.execute(follower::read);
             }
@@ -101,7 +117,10 @@ final class TableHost {
     void trimChanges() {
         for (Selection selection : table.selections()) {
             if (selection.changes.heapBytes() > 0) {
-                selection.changes.forgetUpTo(selection.readers.stream().mapToLong(TableReader::lastUnneeded).min().orElse(Long.MAX_VALUE));
+                selection.changes.forgetUpTo(selection.readers.stream()
+                        .mapToLong(TableReader::lastUnneeded)
+                        .min()
+                        .orElse(Long.MAX_VALUE));
             }
         }
     }
@@ -129,19 +148,23 @@ final class TableHost {
         arrived.clear();
         followers.values().forEach(PartitionFollower::beginSync);
         // A partition that is missing here learns its end from its next read.
-        LogReads.ranges(node.logs(), topic, List.copyOf(followers.keySet())).onSuccess(ranges -> node.execute(() -> {
-            if (sync == syncs && !isClosed) {
-                ranges.forEach(range -> Objects.requireNonNull(followers.get(range.partition())).syncTo(range));
-                onProgress();
-            }
-        }));
+        LogReads.ranges(node.logs(), topic, List.copyOf(followers.keySet()))
+                .onSuccess(ranges -> node.execute(() -> {
+                    if (sync == syncs && !isClosed) {
+                        ranges.forEach(range -> Objects.requireNonNull(followers.get(range.partition()))
+                                .syncTo(range));
+                        onProgress();
+                    }
+                }));
     }
 
     /** Frees the table, and returns its readers. */
     List<TableReader> close() {
         isClosed = true;
         List<TableReader> readers = new ArrayList<>(syncing);
-        readers.addAll(arrived); syncing.clear(); arrived.clear();
+        readers.addAll(arrived);
+        syncing.clear();
+        arrived.clear();
         table.selections().forEach(selection -> readers.addAll(selection.readers));
         table.clear();
         return readers;

@@ -121,7 +121,10 @@ public final class TableReader {
                 isScheduled = false;
             } else {
                 if (!isFailing) {
-                    LOG.warn("cannot filter or decode the rows of a table, and will retry; topicId={}", topicId, result.cause());
+                    LOG.warn(
+                            "cannot filter or decode the rows of a table, and will retry; topicId={}",
+                            topicId,
+                            result.cause());
                 }
                 reportPartial();
                 node.after(RETRY_MS, this::serve);

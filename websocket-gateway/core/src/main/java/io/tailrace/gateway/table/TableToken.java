@@ -70,7 +70,9 @@ record TableToken(long fingerprint, Map<Integer, Position> positions) {
             long fingerprint = bytes.getLong();
             Map<Integer, Position> positions = new TreeMap<>();
             while (bytes.hasRemaining()) {
-                positions.put(ByteUtils.readVarint(bytes), new Position(ByteUtils.readVarlong(bytes), ByteUtils.readVarint(bytes)));
+                positions.put(
+                        ByteUtils.readVarint(bytes),
+                        new Position(ByteUtils.readVarlong(bytes), ByteUtils.readVarint(bytes)));
             }
             return new TableToken(fingerprint, positions);
         } catch (IllegalArgumentException | BufferUnderflowException malformed) {
@@ -86,14 +88,19 @@ record TableToken(long fingerprint, Map<Integer, Position> positions) {
     /** Returns a hash of what a client reads, which is the same in every process. */
     static long hash(Uuid topicId, Partitions partitions, View view) {
         Filter filter = view.filter();
-        JsonArray parts = new JsonArray().add(topicId.toString()).add(partitions.toString()).add(view.decodes());
+        JsonArray parts = new JsonArray()
+                .add(topicId.toString())
+                .add(partitions.toString())
+                .add(view.decodes());
         parts.add(hex(filter.key())).add(hex(filter.keyPrefix()));
         KeyScope scope = filter.keys();
         if (scope != null) {
             parts.add(hex(scope.keys())).add(hex(scope.beginnings()));
         }
         filter.headers().forEach(it -> parts.add(JsonArray.of(it.name(), hex(it.value()), it.isPrefix())));
-        filter.fields().forEach(it -> parts.add(new JsonArray(it.path())).add(it.comparison().name()).add(it.operand()));
+        filter.fields().forEach(it -> parts.add(new JsonArray(it.path()))
+                .add(it.comparison().name())
+                .add(it.operand()));
         return hash(parts.encode());
     }
 

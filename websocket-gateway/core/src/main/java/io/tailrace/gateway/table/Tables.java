@@ -69,18 +69,25 @@ public final class Tables {
     private final Map<Table.Source, Long> oversizedUntilMs = new HashMap<>();
     private final Queue<Supplier<Future<Void>>> queuedReads = new ArrayDeque<>();
     private final AtomicBoolean isUpdateQueued = new AtomicBoolean();
-    private final GatewayMemory.Reservation reservation = GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.TABLES, "", 0);
-private int readsInFlight;
+    private final GatewayMemory.Reservation reservation =
+            GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.TABLES, "", 0);
+    private int readsInFlight;
     private volatile boolean isTicking;
     private volatile boolean wasUsed;
-private volatile boolean isClosed;
+    private volatile boolean isClosed;
 
     /** @param maxBytes the heap for all tables together */
-    public Tables(Vertx vertx, LogShards logs, MetadataView metadata, ToLongFunction<TopicImage> deleteRetentionMs, long maxBytes) {
+    public Tables(
+            Vertx vertx,
+            LogShards logs,
+            MetadataView metadata,
+            ToLongFunction<TopicImage> deleteRetentionMs,
+            long maxBytes) {
         VertxInternal internal = (VertxInternal) vertx;
         this.context = internal.contextBuilder()
                 .withThreadingModel(ThreadingModel.WORKER)
-                .withWorkerPool(internal.createSharedWorkerPool("tailrace-tables", 1, 1, TimeUnit.MINUTES).get())
+                .withWorkerPool(internal.createSharedWorkerPool("tailrace-tables", 1, 1, TimeUnit.MINUTES)
+                        .get())
                 .build();
         this.logs = logs;
         this.metadata = metadata;
@@ -98,21 +105,29 @@ private volatile boolean isClosed;
     public TableReader open(Uuid topicId, Partitions partitions, View view, TableReader.Listener listener) {
         TableReader reader = new TableReader(this, topicId, partitions, view, listener);
         wasUsed = true;
-execute(() -> place(reader));
+        execute(() -> place(reader));
         return reader;
     }
 
     /** Stops all tables. Call it after the connections have closed. */
     public void close() {
-        if (wasUsed) { execute(reservation::close); }
-isClosed = true;
+        if (wasUsed) {
+            execute(reservation::close);
+        }
+        isClosed = true;
     }
 
-    boolean isClosed() { return isClosed; }
+    boolean isClosed() {
+        return isClosed;
+    }
 
-    LogShards logs() { return logs; }
+    LogShards logs() {
+        return logs;
+    }
 
-    PageCache pages() { return pages; }
+    PageCache pages() {
+        return pages;
+    }
 
     void execute(Runnable task) {
         if (!isClosed) {
@@ -135,10 +150,13 @@ isClosed = true;
     private void startReads() {
         while (readsInFlight < MAX_READS_IN_FLIGHT && !queuedReads.isEmpty()) {
             readsInFlight++;
-            queuedReads.remove().get().onComplete(done -> execute(() -> {
-                readsInFlight--;
-                startReads();
-            }));
+            queuedReads
+                    .remove()
+                    .get()
+                    .onComplete(done -> execute(() -> {
+                        readsInFlight--;
+                        startReads();
+                    }));
         }
     }
 
@@ -153,11 +171,15 @@ isClosed = true;
             return;
         }
         Table.Source whole = new Table.Source(reader.topicId, reader.partitions, ALL);
-        Table.Source filtered = reader.view.filter().isAll() ? whole : new Table.Source(reader.topicId, reader.partitions, reader.view.withoutEncoding());
+        Table.Source filtered = reader.view.filter().isAll()
+                ? whole
+                : new Table.Source(reader.topicId, reader.partitions, reader.view.withoutEncoding());
         Table.Source source = isOversized(whole) || hosts.containsKey(filtered) ? filtered : whole;
         if (isOversized(source)) {
-            reader.fail(ErrorCode.LIMIT, "the table of " + topic.name() + " does not fit into the " + (memory.maxRowBytes >> 20)
-                    + " MiB that this node has for all tables; use a narrower filter, or a larger heap (TAILRACE_HEAP)");
+            reader.fail(
+                    ErrorCode.LIMIT,
+                    "the table of " + topic.name() + " does not fit into the " + (memory.maxRowBytes >> 20)
+                            + " MiB that this node has for all tables; use a narrower filter, or a larger heap (TAILRACE_HEAP)");
             return;
         }
         TableHost host = hosts.computeIfAbsent(source, first -> new TableHost(this, source, topic, memory));
@@ -180,8 +202,10 @@ isClosed = true;
     private void updateTopics() {
         isUpdateQueued.set(false);
         for (TableHost host : List.copyOf(hosts.values())) {
-            metadata.image().topic(host.source().topicId())
-                    .ifPresentOrElse(topic -> host.update(topic, deleteRetentionMs.applyAsLong(topic)), () -> rebuild(host));
+            metadata.image()
+                    .topic(host.source().topicId())
+                    .ifPresentOrElse(
+                            topic -> host.update(topic, deleteRetentionMs.applyAsLong(topic)), () -> rebuild(host));
         }
     }
 
@@ -192,8 +216,14 @@ isClosed = true;
         }
         pages.clear();
         long nowMs = SteadyClock.nowMs();
-        hosts.values().stream().filter(it -> it.isIdle() && (nowMs - it.usedMs() > IDLE_MS || GatewayMemory.ofThisProcess().isFull())).toList().forEach(this::rebuild);
-        List.copyOf(hosts.values()).forEach(host -> host.tick(nowMs)); chargeGateway();
+        hosts.values().stream()
+                .filter(it -> it.isIdle()
+                        && (nowMs - it.usedMs() > IDLE_MS
+                                || GatewayMemory.ofThisProcess().isFull()))
+                .toList()
+                .forEach(this::rebuild);
+        List.copyOf(hosts.values()).forEach(host -> host.tick(nowMs));
+        chargeGateway();
     }
 
     void enforceLimits() {
@@ -201,7 +231,7 @@ isClosed = true;
             evict(Collections.min(hosts.values(), EVICTION));
         }
         chargeGateway();
-// Acting at half of the limit leaves room for the changes of readers that keep up.
+        // Acting at half of the limit leaves room for the changes of readers that keep up.
         if (memory.changeBytes > memory.maxChangeBytes / 2) {
             hosts.values().forEach(TableHost::trimChanges);
             List<Changes> largestFirst = hosts.values().stream()
@@ -218,23 +248,25 @@ isClosed = true;
     }
 
     /** Charges the tables to the gateway's budget. If that is exhausted, only the tables that already have readers stay. */
-private void chargeGateway() {
-while (!reservation.tryResize(memory.usedBytes())) {
-TableHost host = Collections.min(hosts.values(), EVICTION);
-if (host.isLoaded() && !host.isIdle()) {
-reservation.resize(memory.usedBytes());
-return;
-}
-hosts.remove(host.source());
-host.close().forEach(reader -> reader.fail(ErrorCode.UNAVAILABLE, GatewayMemory.FULL));
-}
-}
+    private void chargeGateway() {
+        while (!reservation.tryResize(memory.usedBytes())) {
+            TableHost host = Collections.min(hosts.values(), EVICTION);
+            if (host.isLoaded() && !host.isIdle()) {
+                reservation.resize(memory.usedBytes());
+                return;
+            }
+            hosts.remove(host.source());
+            host.close().forEach(reader -> reader.fail(ErrorCode.UNAVAILABLE, GatewayMemory.FULL));
+        }
+    }
 
-private void evict(TableHost host) {
+    private void evict(TableHost host) {
         if (!host.isIdle()) {
             if (host.source().kept().equals(ALL)) {
-                LOG.warn("the table of {} does not fit into the {} MiB for all tables, so its clients need filters; a larger heap (TAILRACE_HEAP) raises the limit",
-                        host.topicName(), memory.maxRowBytes >> 20);
+                LOG.warn(
+                        "the table of {} does not fit into the {} MiB for all tables, so its clients need filters; a larger heap (TAILRACE_HEAP) raises the limit",
+                        host.topicName(),
+                        memory.maxRowBytes >> 20);
             }
             long pauseMs = TICK_MS + OVERSIZED_MS * host.heapBytes() / memory.rowBytes;
             oversizedUntilMs.put(host.source(), SteadyClock.nowMs() + pauseMs);

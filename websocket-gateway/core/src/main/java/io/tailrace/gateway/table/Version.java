@@ -28,12 +28,15 @@ final class Version {
     private final byte @Nullable [] stored;
 
     /** The same key in another partition, which this version hides. */
-    @Nullable Version hidden;
+    @Nullable
+    Version hidden;
 
     /** The neighbours in the partition's offset order. */
-    @Nullable Version previous;
+    @Nullable
+    Version previous;
 
-    @Nullable Version next;
+    @Nullable
+    Version next;
 
     /** The selection that last tested this version, so that its readers share the result. */
     private long testedBy = -1;
@@ -50,7 +53,8 @@ final class Version {
     }
 
     private static byte[] copy(Record record) {
-        ByteBuffer bytes = ByteBuffer.allocate(DefaultRecord.sizeInBytes(0, 0, record.key(), record.value(), record.headers()));
+        ByteBuffer bytes =
+                ByteBuffer.allocate(DefaultRecord.sizeInBytes(0, 0, record.key(), record.value(), record.headers()));
         try (DataOutputStream out = new DataOutputStream(new ByteBufferOutputStream(bytes))) {
             DefaultRecord.writeTo(out, 0, 0, record.key(), record.value(), record.headers());
         } catch (IOException e) {

@@ -97,7 +97,7 @@ public final class ClientFrames {
                         "decode",
                         "presence")));
             case "table" -> table(fields);
-case "watch" -> {
+            case "watch" -> {
                 fields.only(Set.of("type", "id", "topic", "key", "signals"));
                 yield new ClientFrame.Watch(
                         fields.number("id"),
@@ -248,14 +248,21 @@ case "watch" -> {
     }
 
     private static ClientFrame table(JsonFields fields) {
-fields.only(Set.of("type", "id", "topic", "partitions", "filter", "token", "everyMs", "credit", "decode"));
-JsonFields credit = fields.has("credit") ? fields.object("credit") : null;
-return new ClientFrame.OpenTable(fields.number("id"), fields.text("topic"), Partitions.of(partitions(fields).stream().sorted().toList()),
-Filters.of(fields.any("filter")), fields.has("token") ? fields.text("token") : "", Math.min(MAX_PAUSE_MS, fields.number("everyMs", 0)),
-credit == null ? 0 : credit.number("records"), credit == null ? 0 : credit.number("bytes"), !fields.has("decode") || fields.truth("decode"));
-}
+        fields.only(Set.of("type", "id", "topic", "partitions", "filter", "token", "everyMs", "credit", "decode"));
+        JsonFields credit = fields.has("credit") ? fields.object("credit") : null;
+        return new ClientFrame.OpenTable(
+                fields.number("id"),
+                fields.text("topic"),
+                Partitions.of(partitions(fields).stream().sorted().toList()),
+                Filters.of(fields.any("filter")),
+                fields.has("token") ? fields.text("token") : "",
+                Math.min(MAX_PAUSE_MS, fields.number("everyMs", 0)),
+                credit == null ? 0 : credit.number("records"),
+                credit == null ? 0 : credit.number("bytes"),
+                !fields.has("decode") || fields.truth("decode"));
+    }
 
-/** Parses a subscriber's presence data, and returns it as JSON text. */
+    /** Parses a subscriber's presence data, and returns it as JSON text. */
     public static String presence(String text) {
         return presence(JsonFields.parse(text));
     }

@@ -103,7 +103,8 @@ public final class ServerFrames {
     private static JsonObject welcome(ServerFrame.Welcome it) {
         JsonObject welcome = type("welcome")
                 .put("connection", it.connection())
-                .put("node", it.node()).put("user", it.user())
+                .put("node", it.node())
+                .put("user", it.user())
                 .put("limits", limits(it.limits()));
         it.resumed().ifPresent(resumed -> welcome.put("resumed", resumed));
         it.expiresMs().ifPresent(expires -> welcome.put("expires", expires)

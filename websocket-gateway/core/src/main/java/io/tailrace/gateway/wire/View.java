@@ -131,20 +131,20 @@ public final class View {
     }
 
     /** Like {@link #shows}, for a record that does not come from a {@link BatchScan}. */
-public boolean showsStored(Record record) {
-return shows(new FramedRecord.Wrapper().wrap(record));
-}
+    public boolean showsStored(Record record) {
+        return shows(new FramedRecord.Wrapper().wrap(record));
+    }
 
-public boolean decodes() {
-return schemas != null;
-}
+    public boolean decodes() {
+        return schemas != null;
+    }
 
-/** Returns a view that selects the same records, and is equal for all encodings. */
-public View withoutEncoding() {
-return new View(Encoding.JSON_FRAME, filter, false, schemas);
-}
+    /** Returns a view that selects the same records, and is equal for all encodings. */
+    public View withoutEncoding() {
+        return new View(Encoding.JSON_FRAME, filter, false, schemas);
+    }
 
-private boolean fieldsFit(Record record) {
+    private boolean fieldsFit(Record record) {
         if (filter.fields().isEmpty()) {
             return true;
         }

@@ -74,7 +74,8 @@ final class TableModelTest {
         assertThat(world.table.knowsChangesSince(token, 7)).isTrue();
         assertThat(world.table.knowsChangesSince(token, 8)).isFalse();
         for (Position other : List.of(new Position(1, 5), new Position(2, 0))) {
-            assertThat(world.table.knowsChangesSince(new TableToken(token.fingerprint(), Map.of(0, other)), 7)).isFalse();
+            assertThat(world.table.knowsChangesSince(new TableToken(token.fingerprint(), Map.of(0, other)), 7))
+                    .isFalse();
         }
     }
 
@@ -101,7 +102,9 @@ final class TableModelTest {
         private final long[] starts = new long[PARTITIONS];
         private final long[] ends = new long[PARTITIONS];
         private final List<Client> clients = List.of(
-                new Client("{}", null), new Client("{" + OPEN + "}", null), new Client("{" + OPEN + "}", null),
+                new Client("{}", null),
+                new Client("{" + OPEN + "}", null),
+                new Client("{" + OPEN + "}", null),
                 new Client("{" + OPEN + "}", KeyScope.of(List.of("a1", "c2"), List.of("b"))));
         private Table table;
         private List<PartitionRows> partitions;
@@ -117,7 +120,8 @@ final class TableModelTest {
 
         private void load() {
             table = new Table(new Table.Source(Uuid.ONE_UUID, Partitions.ALL, View.all(Encoding.JSON_FRAME)), memory);
-            partitions = IntStream.range(0, PARTITIONS).mapToObj(table::addPartition).toList();
+            partitions =
+                    IntStream.range(0, PARTITIONS).mapToObj(table::addPartition).toList();
         }
 
         void step() {
@@ -127,7 +131,10 @@ final class TableModelTest {
             if (action < 30) {
                 String key = random.nextInt(20) == 0 ? null : "abc".charAt(random.nextInt(3)) + "" + random.nextInt(4);
                 String value = "{\"open\":" + random.nextBoolean() + ",\"n\":" + clockMs + "}";
-                write(seed % 2 == 0 ? partition : Objects.hashCode(key) % PARTITIONS, key, random.nextInt(4) == 0 ? null : value);
+                write(
+                        seed % 2 == 0 ? partition : Objects.hashCode(key) % PARTITIONS,
+                        key,
+                        random.nextInt(4) == 0 ? null : value);
             } else if (action < 50) {
                 read(partition);
             } else if (action < 75) {
@@ -157,7 +164,9 @@ final class TableModelTest {
 
         private void compact(int partition, long below) {
             Map<String, Stored> last = lastOfEachKey(partition);
-            log.removeIf(it -> it.partition == partition && it.offset < below && (it.value == null || !it.equals(last.get(it.key))));
+            log.removeIf(it -> it.partition == partition
+                    && it.offset < below
+                    && (it.value == null || !it.equals(last.get(it.key))));
         }
 
         private Map<String, Stored> lastOfEachKey(int partition) {
@@ -168,9 +177,15 @@ final class TableModelTest {
 
         private ByteBuffer batches(int partition, long from) {
             ByteBuffer batches = ByteBuffer.allocate(512);
-            log.stream().filter(it -> it.partition == partition && it.offset >= from).limit(3)
-                    .forEach(it -> batches.put(MemoryRecords.withRecords(it.offset, Compression.NONE, 0,
-                            new SimpleRecord(it.timestampMs, bytes(it.key), bytes(it.value))).buffer()));
+            log.stream()
+                    .filter(it -> it.partition == partition && it.offset >= from)
+                    .limit(3)
+                    .forEach(it -> batches.put(MemoryRecords.withRecords(
+                                    it.offset,
+                                    Compression.NONE,
+                                    0,
+                                    new SimpleRecord(it.timestampMs, bytes(it.key), bytes(it.value)))
+                            .buffer()));
             return batches.flip();
         }
 
@@ -199,12 +214,14 @@ final class TableModelTest {
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 do {
                     read(partition);
-                } while (audit(partition) || partitions.get(partition).position().offset() < ends[partition]);
+                } while (audit(partition)
+                        || partitions.get(partition).position().offset() < ends[partition]);
                 partitions.get(partition).startAudit();
                 while (audit(partition)) {
                     read(partition);
                 }
-                lastOfEachKey(partition).forEach((key, it) -> current.merge(key, it, (a, b) -> a.timestampMs > b.timestampMs ? a : b));
+                lastOfEachKey(partition)
+                        .forEach((key, it) -> current.merge(key, it, (a, b) -> a.timestampMs > b.timestampMs ? a : b));
             }
             for (Client client : clients) {
                 while (!table.select(client.view).isCurrent(client.cursor)) {
@@ -230,7 +247,9 @@ final class TableModelTest {
             }
 
             boolean wants(Stored record) {
-                return record.value != null && maySee(record.key) && (view.filter().fields().isEmpty() || record.value.contains("true"));
+                return record.value != null
+                        && maySee(record.key)
+                        && (view.filter().fields().isEmpty() || record.value.contains("true"));
             }
 
             private boolean maySee(String key) {
@@ -252,7 +271,10 @@ final class TableModelTest {
                     keys.add(row.getString("key"));
                     shown.put(row.getString("key"), row.getString("value"));
                 });
-                assertThat(keys).hasSizeLessThanOrEqualTo(rows).doesNotHaveDuplicates().allMatch(this::maySee);
+                assertThat(keys)
+                        .hasSizeLessThanOrEqualTo(rows)
+                        .doesNotHaveDuplicates()
+                        .allMatch(this::maySee);
                 token = frame.getString("token");
                 cursor = page.next;
             }

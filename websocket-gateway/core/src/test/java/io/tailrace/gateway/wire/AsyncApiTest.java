@@ -51,7 +51,14 @@ final class AsyncApiTest {
     /** One at least of each kind. */
     private static final List<ServerFrame> TOLD = List.of(
             new ServerFrame.Welcome(
-                    "5e2d", 1, Limits.defaults(), Optional.of(true), Optional.empty(), List.of(), List.of(), "User:ada"),
+                    "5e2d",
+                    1,
+                    Limits.defaults(),
+                    Optional.of(true),
+                    Optional.empty(),
+                    List.of(),
+                    List.of(),
+                    "User:ada"),
             new ServerFrame.Welcome(
                     "5e2d",
                     1,
@@ -59,7 +66,8 @@ final class AsyncApiTest {
                     Optional.empty(),
                     Optional.of(1L),
                     List.of("ws://b:8080/v1/socket"),
-                    List.of(1, 2), "User:ada"),
+                    List.of(1, 2),
+                    "User:ada"),
             new ServerFrame.Subscribed(1, Map.of(0, TOKEN)),
             new ServerFrame.Assigned(1, 0, TOKEN),
             new ServerFrame.Advanced(1, Map.of(0, TOKEN)),
@@ -138,15 +146,19 @@ final class AsyncApiTest {
     }
 
     @Test
-void describesRowsAsTheyAreSent() {
-View view = View.all(Encoding.JSON_FRAME);
-RowsWriter rows = new RowsWriter(view, new Credit.Grant(10, 1_000));
-MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(5, new byte[] {'a'}, new byte[] {'v'})).records().forEach(record -> rows.add(0, record));
-rows.remove(ByteBuffer.wrap(new byte[] {(byte) 0xFF}));
-assertFits(Buffer.buffer(RowsWriter.head(1, view)).appendBuffer(rows.take(true, "live", "-")).toJsonObject());
-}
+    void describesRowsAsTheyAreSent() {
+        View view = View.all(Encoding.JSON_FRAME);
+        RowsWriter rows = new RowsWriter(view, new Credit.Grant(10, 1_000));
+        MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(5, new byte[] {'a'}, new byte[] {'v'}))
+                .records()
+                .forEach(record -> rows.add(0, record));
+        rows.remove(ByteBuffer.wrap(new byte[] {(byte) 0xFF}));
+        assertFits(Buffer.buffer(RowsWriter.head(1, view))
+                .appendBuffer(rows.take(true, "live", "-"))
+                .toJsonObject());
+    }
 
-@Test
+    @Test
     void describesEveryFrameOfAClientWithEveryFieldAndNoOther() {
         Set<Class<?>> parsed = new java.util.HashSet<>();
         for (String name : messages("say")) {

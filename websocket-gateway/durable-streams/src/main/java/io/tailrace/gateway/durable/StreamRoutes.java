@@ -5,6 +5,8 @@ import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.RecordEncoder;
+import io.tailrace.gateway.decoding.ValueCheck;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.gateway.http.OriginPolicy;
@@ -25,6 +27,7 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -357,8 +360,27 @@ public final class StreamRoutes {
                 ? Future.succeededFuture().map(now -> parser.get())
                 : shared.context().executeBlocking(parser::get, false);
         parsed.onFailure(ctx::fail)
-                .onSuccess(
-                        request -> awaitRate(ctx, SteadyClock.nowMs() + MAX_RATE_WAIT_MS, () -> write(ctx, request)));
+                .onSuccess(request ->
+                        awaitRate(ctx, SteadyClock.nowMs() + MAX_RATE_WAIT_MS, () -> checkAndWrite(ctx, request)));
+    }
+
+    private void checkAndWrite(RoutingContext ctx, StreamRequest request) {
+        ValueCheck check = ValueCheck.of(
+                shared.registry(), shared.topics().metadata().image().topics().get(request.topic()));
+        if (check == null || request.operation() == Operation.DELETE) {
+            write(ctx, request);
+            return;
+        }
+        // A write without messages stores an empty value.
+        check.checkValues(
+                        request.messages().isEmpty() ? List.of(ByteBuffer.allocate(0)) : request.messages(),
+                        request.bytes())
+                .onSuccess(valid -> write(ctx, request))
+                .onFailure(failure -> {
+                    RecordEncoder.EncodingException why = RecordEncoder.EncodingException.of(failure);
+                    shared.loop().users().rates().charge(Login.visitor(ctx), 1, System.nanoTime());
+                    Answers.error(ctx.response(), why.code(), why.text());
+                });
     }
 
     private void write(RoutingContext ctx, StreamRequest request) {

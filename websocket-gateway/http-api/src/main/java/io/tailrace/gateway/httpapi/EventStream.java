@@ -85,8 +85,8 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
 
     private final StreamMemory memory;
 
-/** Null until the stream has started. */
-private @Nullable Delivery delivery;
+    /** Null until the stream has started. */
+    private @Nullable Delivery delivery;
 
     private final Map<Integer, ResumeToken.Mark> marks = new TreeMap<>();
 
@@ -118,7 +118,8 @@ private @Nullable Delivery delivery;
             LoopDependencies shared,
             TopicImage topic,
             View view,
-            StreamMemory memory, Optional<Member> member) {
+            StreamMemory memory,
+            Optional<Member> member) {
         this.member = member;
         this.topic = topic;
         this.view = view;
@@ -134,25 +135,36 @@ private @Nullable Delivery delivery;
      *
      * @param keys the keys that the stream has, if the token opens fewer than the client asked for
      */
-    void start(From from, Partitions choice, Pace pace, @Nullable KeyScope keys, GatewayMemory.Reservation reserved) { narrowedTo = keys;
-SubscriptionHost host = new SubscriptionHost(shared.loop(), topic, view, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this, reserved);
-begin(host);
-host.follow(choice); SubscriptionStart.open(shared, topic, choice.among(topic.partitions().size()), view, from, host);
-}
+    void start(From from, Partitions choice, Pace pace, @Nullable KeyScope keys, GatewayMemory.Reservation reserved) {
+        narrowedTo = keys;
+        SubscriptionHost host = new SubscriptionHost(
+                shared.loop(), topic, view, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this, reserved);
+        begin(host);
+        host.follow(choice);
+        SubscriptionStart.open(shared, topic, choice.among(topic.partitions().size()), view, from, host);
+    }
 
-/** Sets the response headers and opens a table. */
-void start(TableSubscription.Params params, GatewayMemory.Reservation reserved) {
-TableSubscription table = new TableSubscription(shared.loop(), shared.context(), params, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this, reserved);
-begin(table);
-write(COMMENT); // sends the headers while the table loads
-table.start();
-}
+    /** Sets the response headers and opens a table. */
+    void start(TableSubscription.Params params, GatewayMemory.Reservation reserved) {
+        TableSubscription table = new TableSubscription(
+                shared.loop(),
+                shared.context(),
+                params,
+                new Credit(Credit.UNLIMITED, Credit.UNLIMITED),
+                this,
+                reserved);
+        begin(table);
+        write(COMMENT); // sends the headers while the table loads
+        table.start();
+    }
 
-private Delivery delivery() { return Objects.requireNonNull(delivery); }
+    private Delivery delivery() {
+        return Objects.requireNonNull(delivery);
+    }
 
-private void begin(Delivery opened) {
-delivery = opened;
-memory.onDrained(this::onDrained);
+    private void begin(Delivery opened) {
+        delivery = opened;
+        memory.onDrained(this::onDrained);
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
         response.setWriteQueueMaxSize(WRITE_QUEUE_BYTES);
         response.drainHandler(drained -> onDrained());
@@ -167,7 +179,6 @@ memory.onDrained(this::onDrained);
         shared.loop().metrics().streams(1);
         shared.loop().users().audience().opened(shared.context(), this);
         member.ifPresent(shared.presence()::enter);
-        
     }
 
     @Override
@@ -199,7 +210,8 @@ memory.onDrained(this::onDrained);
         shared.loop().metrics().streams(-1);
         shared.loop().users().audience().closed(shared.context(), this);
         member.ifPresent(it -> shared.presence().leave(it.id(), false));
-        delivery().close(); memory.close();
+        delivery().close();
+        memory.close();
     }
 
     @Override
@@ -271,13 +283,19 @@ memory.onDrained(this::onDrained);
 
     @Override
     public void lost(String text) {
-        refused(ErrorCode.INTERNAL, text); }
+        refused(ErrorCode.INTERNAL, text);
+    }
 
-@Override
-public void refused(ErrorCode code, String text) { endWith(new JsonObject().put("text", text).put("code", code.text())); }
+    @Override
+    public void refused(ErrorCode code, String text) {
+        endWith(new JsonObject().put("text", text).put("code", code.text()));
+    }
 
-@Override
-public void rows(Buffer body) { recheck(); write(body); }
+    @Override
+    public void rows(Buffer body) {
+        recheck();
+        write(body);
+    }
 
     private void endWith(JsonObject reason) {
         event("gone", reason);

@@ -82,7 +82,7 @@ public final class HttpSite {
                 rules.access().loginService().map(service -> new LoginResource(rules.access(), service));
         login.ifPresent(it -> it.mount(router));
         new PollingResource(shared).mount(router);
-router.route().handler(new Login(shared.authenticator(), login));
+        router.route().handler(new Login(shared.authenticator(), login));
         router.route().handler(ctx -> checkToken(router, ctx));
         new TopicsResource(shared).mount(router);
         new RecordsResource(shared).mount(router, rules.developmentTopic());
@@ -115,7 +115,11 @@ router.route().handler(new Login(shared.authenticator(), login));
      * default, removes the upgrade headers. This handler runs before the origin and login checks, whose errors would be
      * misleading.
      */
-    private static void needsUpgrade(RoutingContext ctx) { if (PollingResource.isFor(ctx)) { ctx.next(); return; }
+    private static void needsUpgrade(RoutingContext ctx) {
+        if (PollingResource.isFor(ctx)) {
+            ctx.next();
+            return;
+        }
         if (ctx.request().version() != HttpVersion.HTTP_2) {
             ctx.response()
                     .putHeader(HttpHeaders.UPGRADE, HttpHeaders.WEBSOCKET)

@@ -36,7 +36,9 @@ record PollingResource(LoopDependencies shared) {
     private static final int EXTRA_BYTES = 16 * 1024;
 
     static boolean isFor(RoutingContext ctx) {
-        return HttpMethod.POST.equals(ctx.request().method()) && ctx.normalizedPath().equals(PATH) && ctx.queryParams().contains("op");
+        return HttpMethod.POST.equals(ctx.request().method())
+                && ctx.normalizedPath().equals(PATH)
+                && ctx.queryParams().contains("op");
     }
 
     void mount(Router router) {
@@ -49,14 +51,17 @@ record PollingResource(LoopDependencies shared) {
                 HttpMemory.takeForBody(ctx);
             }
         });
-        router.post(PATH).handler(BodyHandler.create(false).setBodyLimit((long) shared.limits().frameBytes() + EXTRA_BYTES));
+        router.post(PATH)
+                .handler(BodyHandler.create(false)
+                        .setBodyLimit((long) shared.limits().frameBytes() + EXTRA_BYTES));
         router.post(PATH).handler(this::handle);
     }
 
     private void open(RoutingContext ctx) {
         HttpServerRequest request = ctx.request().resume();
         shared.authenticator().visitor(request).onComplete(login -> {
-            Visitor visitor = login.succeeded() ? login.result() : shared.authenticator().nobody(request);
+            Visitor visitor =
+                    login.succeeded() ? login.result() : shared.authenticator().nobody(request);
             String secret = PolledSockets.of(shared).open(shared, visitor, login.failed(), request.authority());
             Answers.json(ctx.response(), 200, JsonObject.of("connection", secret));
         });
@@ -68,16 +73,21 @@ record PollingResource(LoopDependencies shared) {
         Future<Buffer> response = sockets.handle(request);
         ctx.addEndHandler(ended -> {
             if (!response.isComplete() && request.operation() == PolledSockets.Operation.POLL) {
-                sockets.handle(new PolledSockets.Request(request.secret(), PolledSockets.Operation.ABORT, 0, 0, Buffer.buffer(0)))
+                sockets.handle(new PolledSockets.Request(
+                                request.secret(), PolledSockets.Operation.ABORT, 0, 0, Buffer.buffer(0)))
                         .onFailure(gone -> LOG.debug("the connection of a dropped poll had closed already", gone));
             }
         });
         response.onSuccess(body -> respond(ctx, body))
-                .onFailure(failure -> Answers.json(ctx.response(), GONE, Answers.error(ErrorCode.UNAVAILABLE, failure.getMessage() + "; open a new connection")));
+                .onFailure(failure -> Answers.json(
+                        ctx.response(),
+                        GONE,
+                        Answers.error(ErrorCode.UNAVAILABLE, failure.getMessage() + "; open a new connection")));
     }
 
     private void respond(RoutingContext ctx, Buffer body) {
-        Future<Void> written = LargeAnswer.write(ctx, LargeAnswer.JSON, body).onFailure(failure -> LargeAnswer.fail(ctx, failure));
+        Future<Void> written =
+                LargeAnswer.write(ctx, LargeAnswer.JSON, body).onFailure(failure -> LargeAnswer.fail(ctx, failure));
         if (!written.isComplete()) {
             StreamMemory unsent = StreamMemory.open(ctx.request(), shared.context());
             unsent.watch(written, body.length());
@@ -86,19 +96,25 @@ record PollingResource(LoopDependencies shared) {
     }
 
     private static PolledSockets.Request parse(RoutingContext ctx) {
-        PolledSockets.Operation operation = switch (ctx.queryParams().get("op")) {
-            case "poll" -> PolledSockets.Operation.POLL;
-            case "send" -> PolledSockets.Operation.SEND;
-            case "close" -> PolledSockets.Operation.CLOSE;
-            default -> throw BadFrameException.of("op must be open, poll, send or close");
-        };
+        PolledSockets.Operation operation =
+                switch (ctx.queryParams().get("op")) {
+                    case "poll" -> PolledSockets.Operation.POLL;
+                    case "send" -> PolledSockets.Operation.SEND;
+                    case "close" -> PolledSockets.Operation.CLOSE;
+                    default -> throw BadFrameException.of("op must be open, poll, send or close");
+                };
         Buffer body = Objects.requireNonNullElse(ctx.body().buffer(), Buffer.buffer(0));
         int end = PolledSockets.endOfLine(body, 0);
-        long waitMs = RecordsResource.optionalNumber("waitMs", ctx.queryParams()).orElse(PolledSockets.MAX_WAIT_MS);
+        long waitMs =
+                RecordsResource.optionalNumber("waitMs", ctx.queryParams()).orElse(PolledSockets.MAX_WAIT_MS);
         if (operation != PolledSockets.Operation.SEND && body.length() > end + 1) {
             throw BadFrameException.of("only op=send takes frames");
         }
-        return new PolledSockets.Request(body.getString(0, end).strip(), operation, RecordsResource.optionalNumber("n", ctx.queryParams()).orElse(0),
-                Math.min(waitMs, PolledSockets.MAX_WAIT_MS), body.getBuffer(Math.min(end + 1, body.length()), body.length()));
+        return new PolledSockets.Request(
+                body.getString(0, end).strip(),
+                operation,
+                RecordsResource.optionalNumber("n", ctx.queryParams()).orElse(0),
+                Math.min(waitMs, PolledSockets.MAX_WAIT_MS),
+                body.getBuffer(Math.min(end + 1, body.length()), body.length()));
     }
 }

@@ -7,6 +7,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.RecordEncoder;
 import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
 import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.decoding.ValueCheck;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.http.HttpMemory;
@@ -34,6 +35,7 @@ import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.View;
+import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
@@ -85,9 +87,9 @@ final class RecordsResource {
             HttpAuthenticator.TOKEN);
 
     private static final long MIN_RETRY_MS = 5_000;
-private static final long MAX_RETRY_MS = 30_000;
+    private static final long MAX_RETRY_MS = 30_000;
 
-private final LoopDependencies shared;
+    private final LoopDependencies shared;
 
     RecordsResource(LoopDependencies shared) {
         this.shared = shared;
@@ -131,9 +133,9 @@ private final LoopDependencies shared;
             Answers.error(response, found.error(), found.text(name));
             return;
         }
-        
+
         MultiMap parameters = known(ctx.queryParams());
-        
+
         List<Integer> asked = parameters.getAll("partition").stream()
                 .map(text -> (int) Math.min(Integer.MAX_VALUE, number("partition", text)))
                 .toList();
@@ -171,58 +173,93 @@ private final LoopDependencies shared;
         View view = new View(Encoding.EVENTS, filter)
                 .decodedBy(decodes(parameters) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
         if ("table".equals(parameters.get("mode"))) {
-TableSubscription.Params table = table(ctx, topic, choice, view);
-open(ctx, topic, view, member, TableSubscription.PARTITIONS_CHARGED, (stream, memory) -> stream.start(table, memory));
-} else {
-From from = from(ctx);
-Pace pace = pace(parameters);
-KeyScope keys = filter.hasKeysOf(wanted) ? null : filter.keyScope();
-open(ctx, topic, view, member, partitions.size(), (stream, memory) -> stream.start(from, choice, pace, keys, memory));
-}
-}
+            TableSubscription.Params table = table(ctx, topic, choice, view);
+            open(
+                    ctx,
+                    topic,
+                    view,
+                    member,
+                    TableSubscription.PARTITIONS_CHARGED,
+                    (stream, memory) -> stream.start(table, memory));
+        } else {
+            From from = from(ctx);
+            Pace pace = pace(parameters);
+            KeyScope keys = filter.hasKeysOf(wanted) ? null : filter.keyScope();
+            open(
+                    ctx,
+                    topic,
+                    view,
+                    member,
+                    partitions.size(),
+                    (stream, memory) -> stream.start(from, choice, pace, keys, memory));
+        }
+    }
 
-private static TableSubscription.Params table(RoutingContext ctx, TopicImage topic, Partitions choice, View view) {
-for (String name : List.of("from", "timestamp", "keyPartitions")) {
-if (ctx.queryParams().contains(name)) { throw BadFrameException.of(name + " does not go with mode=table, which has the current row of every key"); }
-}
-long everyMs = optionalNumber("everyMs", ctx.queryParams()).orElse(0);
-return new TableSubscription.Params(topic, choice, view, lastEventId(ctx), Math.min(everyMs, ClientFrames.MAX_PAUSE_MS));
-}
+    private static TableSubscription.Params table(RoutingContext ctx, TopicImage topic, Partitions choice, View view) {
+        for (String name : List.of("from", "timestamp", "keyPartitions")) {
+            if (ctx.queryParams().contains(name)) {
+                throw BadFrameException.of(
+                        name + " does not go with mode=table, which has the current row of every key");
+            }
+        }
+        long everyMs = optionalNumber("everyMs", ctx.queryParams()).orElse(0);
+        return new TableSubscription.Params(
+                topic, choice, view, lastEventId(ctx), Math.min(everyMs, ClientFrames.MAX_PAUSE_MS));
+    }
 
-/** Starts an event stream if the node has memory for it and its subscription. */
-private void open(RoutingContext ctx, TopicImage topic, View view, Optional<Member> member, int partitions, BiConsumer<EventStream, GatewayMemory.Reservation> start) {
-if (ctx.response().closed()) {
-return; // No close handler would release the memory.
-}
-Visitor visitor = Login.visitor(ctx);
-StreamMemory stream = shared.pingTimer().isFull() ? null : StreamMemory.tryOpen(ctx.request(), shared.context(), visitor.endUser());
-if (stream != null) {
-GatewayMemory.Reservation subscription = Delivery.tryReserve(visitor, view.filter(), partitions);
-if (subscription != null) {
-start.accept(new EventStream(ctx.response(), visitor, shared, topic, view, stream, member), subscription);
-return;
-}
-stream.close();
-}
-retryLater(ctx);
-}
+    /** Starts an event stream if the node has memory for it and its subscription. */
+    private void open(
+            RoutingContext ctx,
+            TopicImage topic,
+            View view,
+            Optional<Member> member,
+            int partitions,
+            BiConsumer<EventStream, GatewayMemory.Reservation> start) {
+        if (ctx.response().closed()) {
+            return; // No close handler would release the memory.
+        }
+        Visitor visitor = Login.visitor(ctx);
+        StreamMemory stream = shared.pingTimer().isFull()
+                ? null
+                : StreamMemory.tryOpen(ctx.request(), shared.context(), visitor.endUser());
+        if (stream != null) {
+            GatewayMemory.Reservation subscription = Delivery.tryReserve(visitor, view.filter(), partitions);
+            if (subscription != null) {
+                start.accept(
+                        new EventStream(ctx.response(), visitor, shared, topic, view, stream, member), subscription);
+                return;
+            }
+            stream.close();
+        }
+        retryLater(ctx);
+    }
 
-/** Refuses a stream. An EventSource gets an empty one, because it gives up after any error status. */
-private static void retryLater(RoutingContext ctx) {
-HttpServerResponse response = ctx.response();
-long delayMs = ThreadLocalRandom.current().nextLong(MIN_RETRY_MS, MAX_RETRY_MS);
-if (ctx.request().version() != HttpVersion.HTTP_2) { response.putHeader("connection", "close"); }
-if (String.valueOf(ctx.request().getHeader("accept")).contains("text/event-stream")) {
-response.putHeader("content-type", "text/event-stream").putHeader("cache-control", "no-store").end(": " + GatewayMemory.FULL + "\nretry: " + delayMs + "\n\n").onFailure(lost -> {});
-} else {
-Answers.error(response.putHeader("retry-after", Long.toString(delayMs / 1000)), ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
-}
-}
+    /** Refuses a stream. An EventSource gets an empty one, because it gives up after any error status. */
+    private static void retryLater(RoutingContext ctx) {
+        HttpServerResponse response = ctx.response();
+        long delayMs = ThreadLocalRandom.current().nextLong(MIN_RETRY_MS, MAX_RETRY_MS);
+        if (ctx.request().version() != HttpVersion.HTTP_2) {
+            response.putHeader("connection", "close");
+        }
+        if (String.valueOf(ctx.request().getHeader("accept")).contains("text/event-stream")) {
+            response.putHeader("content-type", "text/event-stream")
+                    .putHeader("cache-control", "no-store")
+                    .end(": " + GatewayMemory.FULL + "\nretry: " + delayMs + "\n\n")
+                    .onFailure(lost -> {});
+        } else {
+            Answers.error(
+                    response.putHeader("retry-after", Long.toString(delayMs / 1000)),
+                    ErrorCode.UNAVAILABLE,
+                    GatewayMemory.FULL);
+        }
+    }
 
-private static String lastEventId(RoutingContext ctx) {
-String header = ctx.request().getHeader("last-event-id");
-return header == null || header.isEmpty() ? Objects.requireNonNullElse(ctx.queryParams().get("lastEventId"), "") : header;
-}
+    private static String lastEventId(RoutingContext ctx) {
+        String header = ctx.request().getHeader("last-event-id");
+        return header == null || header.isEmpty()
+                ? Objects.requireNonNullElse(ctx.queryParams().get("lastEventId"), "")
+                : header;
+    }
 
     /**
      * Responds with a finite list of records instead of a stream: the newest records ({@code last}), or the first
@@ -287,7 +324,10 @@ return header == null || header.isEmpty() ? Objects.requireNonNullElse(ctx.query
      * when they reconnect, and other clients can send it in the query. Otherwise the parameter {@code timestamp} or
      * {@code from} applies.
      */
-    private static From from(RoutingContext ctx) { MultiMap parameters = ctx.queryParams(); String last = lastEventId(ctx); if ( !last.isEmpty()) {
+    private static From from(RoutingContext ctx) {
+        MultiMap parameters = ctx.queryParams();
+        String last = lastEventId(ctx);
+        if (!last.isEmpty()) {
             return ClientFrames.tokens(List.of(last));
         }
         String timestamp = parameters.get("timestamp");
@@ -395,10 +435,12 @@ return header == null || header.isEmpty() ? Objects.requireNonNullElse(ctx.query
                         write(ctx, name, found, encoded);
                     }
                 })
-                .onFailure(failure -> {
-                    EncodingException why = EncodingException.of(failure);
-                    Answers.error(ctx.response(), why.code(), why.text());
-                });
+                .onFailure(failure -> reject(ctx, failure));
+    }
+
+    private static void reject(RoutingContext ctx, Throwable failure) {
+        EncodingException why = EncodingException.of(failure);
+        Answers.error(ctx.response(), why.code(), why.text());
     }
 
     private void write(RoutingContext ctx, String name, TopicFinder.Found found, List<NewRecord> records) {
@@ -408,6 +450,14 @@ return header == null || header.isEmpty() ? Objects.requireNonNullElse(ctx.query
             Answers.error(response, found.error(), found.text(name));
             return;
         }
+        ValueCheck check = ValueCheck.of(shared.registry(), topic);
+        (check == null ? Future.succeededFuture() : check.checkRecords(records))
+                .onSuccess(valid -> append(ctx, topic, records))
+                .onFailure(failure -> reject(ctx, failure));
+    }
+
+    private void append(RoutingContext ctx, TopicImage topic, List<NewRecord> records) {
+        HttpServerResponse response = ctx.response();
         if (!Answers.confirmLogin(ctx)) {
             return;
         }

@@ -112,7 +112,8 @@ public final class Handshakes {
             origins.refusal(request)
                     .or(() -> authenticator.refusal(request))
                     .or(() -> spoken == SubProtocol.KAFKA ? refusalToKafka(request) : Optional.empty())
-                    .ifPresentOrElse(text -> turnAway(request, spoken, text), () -> admit(request, () -> open(request, spoken)));
+                    .ifPresentOrElse(
+                            text -> turnAway(request, spoken, text), () -> admit(request, () -> open(request, spoken)));
         }
     }
 
@@ -138,12 +139,14 @@ public final class Handshakes {
     }
 
     /** Returns true for the request that opens a long-polling connection. */
-public static boolean opensPolling(HttpServerRequest request) {
-return HttpMethod.POST.equals(request.method()) && SubProtocol.JSON.path().equals(request.path()) && ("&" + request.query() + "&").contains("&op=open&");
-}
+    public static boolean opensPolling(HttpServerRequest request) {
+        return HttpMethod.POST.equals(request.method())
+                && SubProtocol.JSON.path().equals(request.path())
+                && ("&" + request.query() + "&").contains("&op=open&");
+    }
 
-/** Runs {@code open} when the new connection has its turn, or tells the client to retry later. */
-public void admit(HttpServerRequest request, Runnable open) {
+    /** Runs {@code open} when the new connection has its turn, or tells the client to retry later. */
+    public void admit(HttpServerRequest request, Runnable open) {
         if (shared.pingTimer().isFull()) {
             later(request, FULL_RETRY_S);
         } else if (queue.isFull()) {
@@ -171,7 +174,9 @@ public void admit(HttpServerRequest request, Runnable open) {
             request.pause();
         }
         queue.handshake(() -> {
-            if (!request.response().closed()) { open.run(); }
+            if (!request.response().closed()) {
+                open.run();
+            }
         });
     }
 
@@ -279,8 +284,8 @@ public void admit(HttpServerRequest request, Runnable open) {
 
     private void later(HttpServerRequest request, int seconds) {
         count(Handshake.REFUSED);
-// A polling page of another origin could not otherwise tell a busy node from one without long polling.
-request.response().putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+        // A polling page of another origin could not otherwise tell a busy node from one without long polling.
+        request.response().putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN, "*");
         request.response().putHeader(HttpHeaders.RETRY_AFTER, Integer.toString(seconds));
         refuse(request, UNAVAILABLE, "too many at once; come again later");
     }

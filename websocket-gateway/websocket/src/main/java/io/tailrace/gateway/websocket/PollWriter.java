@@ -37,9 +37,13 @@ final class PollWriter implements FrameWriter {
         this.mayWrite = mayWrite;
     }
 
-    boolean isEmpty() { return frames.isEmpty() && pings.isEmpty(); }
+    boolean isEmpty() {
+        return frames.isEmpty() && pings.isEmpty();
+    }
 
-    int queuedBytes() { return queuedBytes; }
+    int queuedBytes() {
+        return queuedBytes;
+    }
 
     /** Removes all frames, and returns them as the response to a poll. */
     Buffer takeFrames(OptionalInt closeStatus) {
@@ -66,14 +70,19 @@ final class PollWriter implements FrameWriter {
 
     @Override
     public boolean isFull() {
-        return queuedBytes >= MAX_QUEUED_BYTES || (queuedBytes > 0 && GatewayMemory.ofThisProcess().isAt(GatewayMemory.Pressure.LIMIT_QUEUES));
+        return queuedBytes >= MAX_QUEUED_BYTES
+                || (queuedBytes > 0 && GatewayMemory.ofThisProcess().isAt(GatewayMemory.Pressure.LIMIT_QUEUES));
     }
 
     @Override
-    public void send(ServerFrame frame) { sendText(ServerFrames.text(frame).getBytes(UTF_8), EMPTY); }
+    public void send(ServerFrame frame) {
+        sendText(ServerFrames.text(frame).getBytes(UTF_8), EMPTY);
+    }
 
     @Override
-    public void send(byte[] head, Buffer body) { sendText(head, body); }
+    public void send(byte[] head, Buffer body) {
+        sendText(head, body);
+    }
 
     @Override
     public void sendText(byte[] head, Buffer body) {
@@ -85,10 +94,14 @@ final class PollWriter implements FrameWriter {
     }
 
     @Override
-    public byte[] dataHead(long id) { return ("{\"type\":\"data\",\"id\":" + id + ",").getBytes(UTF_8); }
+    public byte[] dataHead(long id) {
+        return ("{\"type\":\"data\",\"id\":" + id + ",").getBytes(UTF_8);
+    }
 
     @Override
-    public View view(Filter filter) { return new View(Encoding.JSON_FRAME, filter); }
+    public View view(Filter filter) {
+        return new View(Encoding.JSON_FRAME, filter);
+    }
 
     @Override
     public void ping() {
@@ -107,5 +120,7 @@ final class PollWriter implements FrameWriter {
     }
 
     @Override
-    public void onWritable() { onDrained.run(); }
+    public void onWritable() {
+        onDrained.run();
+    }
 }

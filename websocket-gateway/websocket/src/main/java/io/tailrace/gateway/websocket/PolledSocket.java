@@ -41,7 +41,8 @@ final class PolledSocket implements Transport, SendQueue.Client {
     private final int maxFrameBytes;
     private final Runnable onGone;
     private final SendQueue queue;
-    private GatewayMemory.Reservation memory = GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.CONNECTIONS, "", HEAP_BYTES);
+    private GatewayMemory.Reservation memory =
+            GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.CONNECTIONS, "", HEAP_BYTES);
     private FrameSocket.Listener listener = FrameSocket.Listener.NOBODY;
     private PollWriter writer = new PollWriter(() -> {}, () -> {}, () -> false);
     private OptionalInt closeStatus = OptionalInt.empty();
@@ -75,7 +76,8 @@ final class PolledSocket implements Transport, SendQueue.Client {
                 case POLL -> onPoll(request, response);
                 case SEND -> onSend(request, response);
                 case CLOSE, ABORT -> {
-                    listener.onGoodbye(request.operation() == PolledSockets.Operation.CLOSE ? FrameSocket.NORMAL : BROKEN);
+                    listener.onGoodbye(
+                            request.operation() == PolledSockets.Operation.CLOSE ? FrameSocket.NORMAL : BROKEN);
                     abort();
                     response.complete(Buffer.buffer("{}"));
                 }
@@ -129,7 +131,8 @@ final class PolledSocket implements Transport, SendQueue.Client {
             response.fail("a send was lost or repeated");
             return;
         }
-        send = new Held(response, context.setTimer(PolledSockets.MAX_WAIT_MS, due -> answerSend(false)), request.frames());
+        send = new Held(
+                response, context.setTimer(PolledSockets.MAX_WAIT_MS, due -> answerSend(false)), request.frames());
         readFrames();
     }
 
@@ -156,7 +159,8 @@ final class PolledSocket implements Transport, SendQueue.Client {
                 answerSend(true);
             }
             if (isPaused || received.length() == 0) {
-                if (!memory.tryResize((long) HEAP_BYTES + received.length() + (send == null ? 0 : send.frames.length()))) {
+                if (!memory.tryResize(
+                        (long) HEAP_BYTES + received.length() + (send == null ? 0 : send.frames.length()))) {
                     abort();
                 }
                 return;
@@ -180,7 +184,9 @@ final class PolledSocket implements Transport, SendQueue.Client {
     }
 
     @Override
-    public String name() { return "polling"; }
+    public String name() {
+        return "polling";
+    }
 
     @Override
     public FrameWriter writer(SocketFlusher flusher, boolean binary, Runnable onDrained, BooleanSupplier mayWrite) {
@@ -189,14 +195,17 @@ final class PolledSocket implements Transport, SendQueue.Client {
     }
 
     @Override
-    public void listen(FrameSocket.Listener receiver) { listener = receiver; }
+    public void listen(FrameSocket.Listener receiver) {
+        listener = receiver;
+    }
 
     @Override
     public boolean tryAssign(String user) {
         if (hasUser || user.isEmpty() || isClosed()) {
             return true;
         }
-        GatewayMemory.Reservation assigned = GatewayMemory.ofThisProcess().tryReserve(GatewayMemory.Use.CONNECTIONS, user, HEAP_BYTES);
+        GatewayMemory.Reservation assigned =
+                GatewayMemory.ofThisProcess().tryReserve(GatewayMemory.Use.CONNECTIONS, user, HEAP_BYTES);
         if (assigned != null) {
             memory.close();
             memory = assigned;
@@ -206,7 +215,9 @@ final class PolledSocket implements Transport, SendQueue.Client {
     }
 
     @Override
-    public void pause() { isPaused = true; }
+    public void pause() {
+        isPaused = true;
+    }
 
     @Override
     public void resume() {
@@ -215,7 +226,9 @@ final class PolledSocket implements Transport, SendQueue.Client {
     }
 
     @Override
-    public boolean isClosed() { return closeStatus.isPresent(); }
+    public boolean isClosed() {
+        return closeStatus.isPresent();
+    }
 
     @Override
     public void close(int status, String reason) {
@@ -233,8 +246,10 @@ final class PolledSocket implements Transport, SendQueue.Client {
             listener = FrameSocket.Listener.NOBODY;
         });
         if (status != BROKEN) {
- // A timer of Vert.x could not be set while the gateway stops.
- ScheduledFuture<?> unused = context.nettyEventLoop().schedule(this::abort, CLOSING_MS, TimeUnit.MILLISECONDS); }
+            // A timer of Vert.x could not be set while the gateway stops.
+            ScheduledFuture<?> unused =
+                    context.nettyEventLoop().schedule(this::abort, CLOSING_MS, TimeUnit.MILLISECONDS);
+        }
     }
 
     @Override
@@ -246,8 +261,12 @@ final class PolledSocket implements Transport, SendQueue.Client {
     }
 
     @Override
-    public long unsentBytes() { return writer.queuedBytes(); }
+    public long unsentBytes() {
+        return writer.queuedBytes();
+    }
 
     @Override
-    public long progress() { return polls; }
+    public long progress() {
+        return polls;
+    }
 }

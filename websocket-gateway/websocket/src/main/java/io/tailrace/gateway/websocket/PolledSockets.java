@@ -36,7 +36,12 @@ public final class PolledSockets implements Shareable {
     private static final Pattern SECRET = Pattern.compile("(\\d{1,10})\\.[0-9a-f-]{36}");
 
     /** What a request does. {@code ABORT} reports that the client has dropped its poll. */
-    public enum Operation { POLL, SEND, CLOSE, ABORT }
+    public enum Operation {
+        POLL,
+        SEND,
+        CLOSE,
+        ABORT
+    }
 
     /** @param number counts the connection's requests of this operation, from 0 */
     public record Request(String secret, Operation operation, long number, long waitMs, Buffer frames) {}
@@ -59,7 +64,10 @@ public final class PolledSockets implements Shareable {
 
     /** Returns this node's instance. */
     public static PolledSockets of(LoopDependencies shared) {
-        return shared.loop().vertx().sharedData().<Integer, PolledSockets>getLocalMap("tailrace.polling")
+        return shared.loop()
+                .vertx()
+                .sharedData()
+                .<Integer, PolledSockets>getLocalMap("tailrace.polling")
                 .computeIfAbsent(shared.nodeId(), first -> new PolledSockets(shared));
     }
 
@@ -70,8 +78,11 @@ public final class PolledSockets implements Shareable {
      */
     public String open(LoopDependencies shared, Visitor visitor, boolean unknown, @Nullable HostAndPort dialled) {
         String secret = nodeId + "." + UUID.randomUUID();
-        PolledSocket socket = new PolledSocket(shared.context(), shared.limits().frameBytes(), () -> sockets.remove(secret));
-        new WebSocketSession(socket, false, visitor, unknown, new OtherNodes(nodeId, metadata).seenFrom(dialled), shared).start();
+        PolledSocket socket =
+                new PolledSocket(shared.context(), shared.limits().frameBytes(), () -> sockets.remove(secret));
+        new WebSocketSession(
+                        socket, false, visitor, unknown, new OtherNodes(nodeId, metadata).seenFrom(dialled), shared)
+                .start();
         sockets.put(secret, socket);
         return secret;
     }
@@ -102,7 +113,8 @@ public final class PolledSockets implements Shareable {
                     .addHeader("operation", request.operation.name())
                     .addHeader("number", Long.toString(request.number))
                     .addHeader("waitMs", Long.toString(request.waitMs));
-            vertx.eventBus().<Buffer>request(Addresses.polling((int) call.node), request.frames, options)
+            vertx.eventBus()
+                    .<Buffer>request(Addresses.polling((int) call.node), request.frames, options)
                     .onSuccess(reply -> call.response.tryComplete(reply.body()))
                     .onFailure(call.response::tryFail);
         }
@@ -117,8 +129,12 @@ public final class PolledSockets implements Shareable {
 
     private void receive(Message<Buffer> message) {
         MultiMap headers = message.headers();
-        handle(new Request(headers.get("secret"), Operation.valueOf(headers.get("operation")), Long.parseLong(headers.get("number")),
-                Long.parseLong(headers.get("waitMs")), message.body()))
+        handle(new Request(
+                        headers.get("secret"),
+                        Operation.valueOf(headers.get("operation")),
+                        Long.parseLong(headers.get("number")),
+                        Long.parseLong(headers.get("waitMs")),
+                        message.body()))
                 .onSuccess(message::reply)
                 .onFailure(failure -> message.fail(0, failure.getMessage()));
     }

@@ -51,10 +51,10 @@ public final class SocketPresence {
 
     private static final long UPDATE_RETRY_MS = 100;
 
-/** The subscriptions whose newest data waits for the rate limit. */
-private final Set<Long> unpublished = new HashSet<>(0);
+    /** The subscriptions whose newest data waits for the rate limit. */
+    private final Set<Long> unpublished = new HashSet<>(0);
 
-private final LoopDependencies shared;
+    private final LoopDependencies shared;
     private final FrameWriter writer;
     private final Consumer<ServerFrame> answer;
 
@@ -128,32 +128,40 @@ private final LoopDependencies shared;
     /** Replaces a member's data. An unknown id is ignored, as the server may just have ended the subscription. */
     void update(ClientFrame.Update frame, Visitor visitor) {
         Entry old = members.get(frame.id());
-if (old != null) {
-members.put(frame.id(), entry(old.member(), frame.data(), visitor));
-if (unpublished.add(frame.id())) { publish(frame.id(), visitor); }
-}
-}
+        if (old != null) {
+            members.put(frame.id(), entry(old.member(), frame.data(), visitor));
+            if (unpublished.add(frame.id())) {
+                publish(frame.id(), visitor);
+            }
+        }
+    }
 
-/** Publishes a member's newest data as soon as the user's rate allows it. */
-private void publish(long subscription, Visitor visitor) {
-Entry entry = members.get(subscription);
-if (entry != null && !isWithinRate(visitor, UserRates.Transient.PRESENCE_UPDATE)) {
-shared.loop().vertx().setTimer(UPDATE_RETRY_MS, due -> publish(subscription, visitor));
-return;
-}
-unpublished.remove(subscription);
-if (entry != null) { shared.presence().update(entry.member()); }
-}
+    /** Publishes a member's newest data as soon as the user's rate allows it. */
+    private void publish(long subscription, Visitor visitor) {
+        Entry entry = members.get(subscription);
+        if (entry != null && !isWithinRate(visitor, UserRates.Transient.PRESENCE_UPDATE)) {
+            shared.loop().vertx().setTimer(UPDATE_RETRY_MS, due -> publish(subscription, visitor));
+            return;
+        }
+        unpublished.remove(subscription);
+        if (entry != null) {
+            shared.presence().update(entry.member());
+        }
+    }
 
-private boolean isWithinRate(Visitor visitor, UserRates.Transient kind) {
-return shared.loop().users().rates().tryCharge(visitor, kind, System.nanoTime());
-}
+    private boolean isWithinRate(Visitor visitor, UserRates.Transient kind) {
+        return shared.loop().users().rates().tryCharge(visitor, kind, System.nanoTime());
+    }
 
-    private Entry update(Member old, String data, Visitor visitor) { Entry entry = entry(old, data, visitor); shared.presence().update(entry.member()); return entry; }
+    private Entry update(Member old, String data, Visitor visitor) {
+        Entry entry = entry(old, data, visitor);
+        shared.presence().update(entry.member());
+        return entry;
+    }
 
-private static Entry entry(Member old, String data, Visitor visitor) {
+    private static Entry entry(Member old, String data, Visitor visitor) {
         Member member = new Member(old.id(), old.room(), old.user(), old.name(), shown(data, visitor), old.sinceMs());
-        
+
         return new Entry(member, data);
     }
 
@@ -161,7 +169,10 @@ private static Entry entry(Member old, String data, Visitor visitor) {
      * Sends a signal, a message that is not stored, to the watchers of a topic or key. The client must be allowed to
      * write a record with that key.
      */
-    void signal(ClientFrame.Signal frame, Visitor visitor) { if (!isWithinRate(visitor, UserRates.Transient.SIGNAL)) { return; }
+    void signal(ClientFrame.Signal frame, Visitor visitor) {
+        if (!isWithinRate(visitor, UserRates.Transient.SIGNAL)) {
+            return;
+        }
         TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.WRITE);
         TopicImage topic = found.topic();
         String refusal = visitor.refusalToWrite(frame.key() == null ? null : Utils.toArray(frame.key()), frame.topic());

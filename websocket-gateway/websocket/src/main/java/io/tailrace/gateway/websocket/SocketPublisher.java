@@ -6,6 +6,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.RecordEncoder;
 import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
 import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.decoding.ValueCheck;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
@@ -70,9 +71,27 @@ final class SocketPublisher {
         } else if (record.partition() >= topic.partitions().size()) {
             publish(new PublishEvent.Refused(seq, ErrorCode.UNKNOWN_PARTITION, "no such partition"));
         } else {
-            write(topic, seq, visitor.withSender(record));
-            socket.throttle();
+            checkAndWrite(topic, seq, visitor.withSender(record));
         }
+    }
+
+    private void checkAndWrite(TopicImage topic, long seq, NewRecord record) {
+        ValueCheck check = ValueCheck.of(shared.registry(), topic);
+        Future<Void> valid = check == null ? Future.succeededFuture() : check.checkRecords(List.of(record));
+        if (valid.isComplete()) {
+            writeIfValid(topic, seq, record, valid);
+        } else {
+            socket.holdUntil(valid, () -> writeIfValid(topic, seq, record, valid));
+        }
+    }
+
+    private void writeIfValid(TopicImage topic, long seq, NewRecord record, Future<Void> valid) {
+        if (valid.succeeded()) {
+            write(topic, seq, record);
+        } else {
+            reject(seq, valid.cause());
+        }
+        socket.throttle();
     }
 
     private void write(TopicImage topic, long seq, NewRecord record) {
@@ -97,13 +116,17 @@ final class SocketPublisher {
                     found);
             return;
         }
-        EncodingException why = EncodingException.of(encoded.cause());
+        reject(frame.seq(), encoded.cause());
+    }
+
+    private void reject(long seq, Throwable failure) {
+        EncodingException why = EncodingException.of(failure);
         if (publishing != null && why.code().retriable()) {
             // Make the client reconnect and resend. Rejecting the record is unsafe: another node may already have
             // written it, and the session's sequence numbers would then shift.
             socket.drain(1_000);
         } else {
-            publish(new PublishEvent.Refused(frame.seq(), why.code(), why.text()));
+            publish(new PublishEvent.Refused(seq, why.code(), why.text()));
         }
     }
 

@@ -110,15 +110,25 @@ final class SocketSubscriptions {
                     "batches are not opened here, so there is no filter and no mode for them");
             return;
         }
-TopicImage topic = find(id, frame.topic(), frame.partitions(), visitor);
-if (topic == null) { return; }
-Optional<String> refusal = refusal(visitor, topic.name(), frame.group(), batches);
-if (refusal.isPresent()) { refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get()); return; }
-if (frame.presence().isPresent() && shared.presence().isFull()) { refuse(id, ErrorCode.LIMIT, SocketPresence.FULL); return; }
-List<Integer> partitions = frame.partitions().among(topic.partitions().size());
-Admitted admitted = admit(id, topic, frame.filter(), partitions.size(), visitor);
-if (admitted == null) { return; }
-Filter filter = admitted.filter;
+        TopicImage topic = find(id, frame.topic(), frame.partitions(), visitor);
+        if (topic == null) {
+            return;
+        }
+        Optional<String> refusal = refusal(visitor, topic.name(), frame.group(), batches);
+        if (refusal.isPresent()) {
+            refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get());
+            return;
+        }
+        if (frame.presence().isPresent() && shared.presence().isFull()) {
+            refuse(id, ErrorCode.LIMIT, SocketPresence.FULL);
+            return;
+        }
+        List<Integer> partitions = frame.partitions().among(topic.partitions().size());
+        Admitted admitted = admit(id, topic, frame.filter(), partitions.size(), visitor);
+        if (admitted == null) {
+            return;
+        }
+        Filter filter = admitted.filter;
         String member = frame.presence()
                 .map(data -> appear(id, topic, filter, data, visitor))
                 .orElse("");
@@ -127,7 +137,13 @@ Filter filter = admitted.filter;
         View view = batches ? View.STORED : writer.view(filter).decodedBy(schemas);
         WebSocketOutlet outlet = new WebSocketOutlet(writer, id, topic.id(), view, member, () -> close(id));
         SubscriptionHost host = new SubscriptionHost(
-                shared.loop(), topic, view, frame.pace(), new Credit(frame.records(), frame.bytes()), outlet, admitted.memory);
+                shared.loop(),
+                topic,
+                view,
+                frame.pace(),
+                new Credit(frame.records(), frame.bytes()),
+                outlet,
+                admitted.memory);
         hosts.put(id, host);
         if (frame.group().isPresent()) {
             GroupSubscription.Params params =
@@ -142,58 +158,84 @@ Filter filter = admitted.filter;
     }
 
     /** Opens a table, or sends the client an error. */
-void open(ClientFrame.OpenTable frame, Visitor visitor) {
-long id = frame.id();
-TopicImage topic = find(id, frame.topic(), frame.partitions(), visitor);
-if (topic == null) { return; }
-Admitted admitted = admit(id, topic, frame.filter(), TableSubscription.PARTITIONS_CHARGED, visitor);
-if (admitted == null) { return; }
-View view = writer.view(admitted.filter).decodedBy(frame.decode() ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
-TableSubscription table = new TableSubscription(shared.loop(), shared.context(),
-new TableSubscription.Params(topic, frame.partitions(), view, frame.token(), frame.everyMs()),
-new Credit(frame.records(), frame.bytes()), tableOutput(id, RowsWriter.head(id, view)), admitted.memory);
-hosts.put(id, table);
-table.start();
-}
+    void open(ClientFrame.OpenTable frame, Visitor visitor) {
+        long id = frame.id();
+        TopicImage topic = find(id, frame.topic(), frame.partitions(), visitor);
+        if (topic == null) {
+            return;
+        }
+        Admitted admitted = admit(id, topic, frame.filter(), TableSubscription.PARTITIONS_CHARGED, visitor);
+        if (admitted == null) {
+            return;
+        }
+        View view = writer.view(admitted.filter)
+                .decodedBy(frame.decode() ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
+        TableSubscription table = new TableSubscription(
+                shared.loop(),
+                shared.context(),
+                new TableSubscription.Params(topic, frame.partitions(), view, frame.token(), frame.everyMs()),
+                new Credit(frame.records(), frame.bytes()),
+                tableOutput(id, RowsWriter.head(id, view)),
+                admitted.memory);
+        hosts.put(id, table);
+        table.start();
+    }
 
-private TableSubscription.Output tableOutput(long id, byte[] head) {
-return new TableSubscription.Output() {
-@Override
-public void rows(Buffer body) { writer.sendText(head, body); }
+    private TableSubscription.Output tableOutput(long id, byte[] head) {
+        return new TableSubscription.Output() {
+            @Override
+            public void rows(Buffer body) {
+                writer.sendText(head, body);
+            }
 
-@Override
-public void refused(ErrorCode code, String text) { close(id); refuse(id, code, text); }
+            @Override
+            public void refused(ErrorCode code, String text) {
+                close(id);
+                refuse(id, code, text);
+            }
 
-@Override
-public boolean isFull() { return writer.isFull(); }
-};
-}
+            @Override
+            public boolean isFull() {
+                return writer.isFull();
+            }
+        };
+    }
 
-/** Returns the topic if the client may read it and it has these partitions. Otherwise it sends an error. */
-private @Nullable TopicImage find(long id, String name, Partitions partitions, Visitor visitor) {
-TopicFinder.Found found = shared.topics().find(name, visitor, AclOperation.READ);
-TopicImage topic = found.topic();
-if (topic == null) { refuse(id, found.error(), found.text(name)); }
-else if (partitions.among(topic.partitions().size()).isEmpty()) { refuse(id, ErrorCode.UNKNOWN_PARTITION, partitions.refusal(name)); return null; }
-return topic;
-}
+    /** Returns the topic if the client may read it and it has these partitions. Otherwise it sends an error. */
+    private @Nullable TopicImage find(long id, String name, Partitions partitions, Visitor visitor) {
+        TopicFinder.Found found = shared.topics().find(name, visitor, AclOperation.READ);
+        TopicImage topic = found.topic();
+        if (topic == null) {
+            refuse(id, found.error(), found.text(name));
+        } else if (partitions.among(topic.partitions().size()).isEmpty()) {
+            refuse(id, ErrorCode.UNKNOWN_PARTITION, partitions.refusal(name));
+            return null;
+        }
+        return topic;
+    }
 
-private record Admitted(Filter filter, GatewayMemory.Reservation memory) {}
+    private record Admitted(Filter filter, GatewayMemory.Reservation memory) {}
 
-/** Narrows the filter to the token's keys, and reserves memory. If either fails, it sends an error and returns null. */
-private @Nullable Admitted admit(long id, TopicImage topic, Filter asked, int partitions, Visitor visitor) {
-Filter filter = visitor.narrowed(asked, topic.name());
-if (filter == null) { refuse(id, ErrorCode.NOT_AUTHORIZED, TopicFinder.OTHER_KEYS); return null; }
-GatewayMemory.Reservation memory = Delivery.tryReserve(visitor, filter, partitions);
-if (memory == null) { refuse(id, ErrorCode.UNAVAILABLE, GatewayMemory.FULL); return null; }
-if (!filter.equals(asked)) {
-wanted = wanted == null ? new HashMap<>(2) : wanted;
-wanted.put(id, asked);
-}
-return new Admitted(filter, memory);
-}
+    /** Narrows the filter to the token's keys, and reserves memory. If either fails, it sends an error and returns null. */
+    private @Nullable Admitted admit(long id, TopicImage topic, Filter asked, int partitions, Visitor visitor) {
+        Filter filter = visitor.narrowed(asked, topic.name());
+        if (filter == null) {
+            refuse(id, ErrorCode.NOT_AUTHORIZED, TopicFinder.OTHER_KEYS);
+            return null;
+        }
+        GatewayMemory.Reservation memory = Delivery.tryReserve(visitor, filter, partitions);
+        if (memory == null) {
+            refuse(id, ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
+            return null;
+        }
+        if (!filter.equals(asked)) {
+            wanted = wanted == null ? new HashMap<>(2) : wanted;
+            wanted.put(id, asked);
+        }
+        return new Admitted(filter, memory);
+    }
 
-private String appear(long id, TopicImage topic, Filter filter, String data, Visitor visitor) {
+    private String appear(long id, TopicImage topic, Filter filter, String data, Visitor visitor) {
         SocketPresence here = presence.get();
         visible = here;
         return here.appear(id, topic, filter, data, visitor);

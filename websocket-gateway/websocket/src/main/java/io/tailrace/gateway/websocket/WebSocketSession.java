@@ -43,10 +43,10 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     private static final long HELLO_MS = 10_000;
     private static final long NOT_READY_MS = 1_000;
-private static final long FULL_MS = 30_000;
+    private static final long FULL_MS = 30_000;
 
-/** How often a client is told that its long message is still arriving. Its own pings wait behind that message. */
-private static final long PROGRESS_MS = 5_000;
+    /** How often a client is told that its long message is still arriving. Its own pings wait behind that message. */
+    private static final long PROGRESS_MS = 5_000;
 
     /** The close code for a missing or expired login. The client reconnects with a new token. */
     private static final int UNAUTHENTICATED = 4401;
@@ -96,7 +96,7 @@ private static final long PROGRESS_MS = 5_000;
     private final long openedAtMs = System.currentTimeMillis();
     private boolean greeted;
     private boolean readingPaused;
-private boolean isInMessage;
+    private boolean isInMessage;
     private long lastReceivedMs = SteadyClock.nowMs();
     private final long sinceMs = lastReceivedMs;
 
@@ -114,7 +114,7 @@ private boolean isInMessage;
             LoopDependencies shared) {
         this.socket = socket;
         this.binary = binary;
-        this.writer = socket.writer( shared.flusher(), binary, this::onDrained, () -> isTurnedAway || confirmLogin());
+        this.writer = socket.writer(shared.flusher(), binary, this::onDrained, () -> isTurnedAway || confirmLogin());
         this.visitor = visitor;
         this.unknown = unknown;
         this.otherNodes = otherNodes;
@@ -195,7 +195,8 @@ private boolean isInMessage;
     }
 
     @Override
-    public void onPong(ByteBuf content) { isInMessage = false;
+    public void onPong(ByteBuf content) {
+        isInMessage = false;
         lastReceivedMs = SteadyClock.nowMs();
         if (publishing != null && content.readableBytes() == Long.BYTES) {
             publishing.hear(new PublishEvent.PongReceived(content.getLong(content.readerIndex())));
@@ -203,18 +204,18 @@ private boolean isInMessage;
     }
 
     @Override
-public void onPartialMessage() {
-long nowMs = SteadyClock.nowMs();
-if (!isInMessage) {
-isInMessage = true;
-lastReceivedMs = nowMs;
-} else if (greeted && nowMs - lastReceivedMs >= PROGRESS_MS) {
-lastReceivedMs = nowMs;
-answer(new ServerFrame.Pong());
-}
-}
+    public void onPartialMessage() {
+        long nowMs = SteadyClock.nowMs();
+        if (!isInMessage) {
+            isInMessage = true;
+            lastReceivedMs = nowMs;
+        } else if (greeted && nowMs - lastReceivedMs >= PROGRESS_MS) {
+            lastReceivedMs = nowMs;
+            answer(new ServerFrame.Pong());
+        }
+    }
 
-@Override
+    @Override
     public void onGoodbye(int status) {
         leavesForGood = status == FrameSocket.NORMAL || status == FrameSocket.GOING_AWAY;
     }
@@ -232,7 +233,8 @@ answer(new ServerFrame.Pong());
     private void onMessage(Supplier<ClientFrame> parser) {
         if (isTurnedAway) {
             return;
-        } isInMessage = false;
+        }
+        isInMessage = false;
         lastReceivedMs = SteadyClock.nowMs();
         if (held != null) {
             held.add(parser);
@@ -269,8 +271,12 @@ answer(new ServerFrame.Pong());
                     subscriptions().open(it, visitor);
                 }
             }
-            case ClientFrame.OpenTable it -> { if (isFree(it.id())) { subscriptions().open(it, visitor); } }
-case ClientFrame.AddCredit it -> {
+            case ClientFrame.OpenTable it -> {
+                if (isFree(it.id())) {
+                    subscriptions().open(it, visitor);
+                }
+            }
+            case ClientFrame.AddCredit it -> {
                 if (isShare(it.id())) {
                     shares().addCredit(it);
                 } else {
@@ -406,7 +412,11 @@ case ClientFrame.AddCredit it -> {
     private void welcome(ClientFrame.Hello hello, Optional<Future<Visitor>> bearer) {
         if (!knows(bearer)) {
             return;
-        } if (!socket.tryAssign(visitor.endUser())) { drain(FULL_MS); return; }
+        }
+        if (!socket.tryAssign(visitor.endUser())) {
+            drain(FULL_MS);
+            return;
+        }
         Optional<ClientFrame.Session> named = greeted ? Optional.empty() : hello.session();
         session = named.map(ClientFrame.Session::id).orElse(session);
         greeted = true;
@@ -425,7 +435,8 @@ case ClientFrame.AddCredit it -> {
                 entered.map(PublishSessions.Entered::resumed),
                 visitor.untilMs() == Visitor.FOREVER ? Optional.empty() : Optional.of(visitor.untilMs()),
                 otherNodes,
-                OtherNodes.liveIds(shared.topics().metadata()), visitor.identity()));
+                OtherNodes.liveIds(shared.topics().metadata()),
+                visitor.identity()));
         // The list is no longer needed; release it, so that idle connections take little memory.
         otherNodes = List.of();
         entered.ifPresent(it -> {
