@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
-import static org.apache.kafka.common.config.TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG;
 import static org.apache.kafka.common.config.TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG;
 
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -17,6 +16,7 @@ import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
+import io.tailrace.cluster.metadata.TopicKey;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -126,9 +126,7 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
             return Outcome.ok();
         }
         if (!isEnabled) {
-            return Boolean.parseBoolean(overrides
-                            .getOrDefault(REMOTE_LOG_DELETE_ON_DISABLE_CONFIG, "")
-                            .strip())
+            return TopicKey.DELETE_ON_DISABLE.of(overrides)
                     ? Outcome.ok()
                     : Outcome.refused(
                             Errors.INVALID_CONFIG,

@@ -4,6 +4,7 @@ package io.tailrace.cluster.health;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.metadata.TopicKey;
 import io.tailrace.protocol.health.ClusterHealth;
 import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
@@ -14,8 +15,6 @@ import java.util.stream.Stream;
 
 /** Counts the partitions of one image whose replicas are in trouble. The time is proportional to all partitions. */
 public final class ReplicaCounts {
-
-    private static final String MIN_IN_SYNC = "min.insync.replicas";
 
     private final Tally offline = new Tally();
     private final Tally underMinIsr = new Tally();
@@ -54,8 +53,7 @@ public final class ReplicaCounts {
     /** @param minInSync the {@code min.insync.replicas} of topics that do not set it */
     public ReplicaCounts(ClusterImage image, int minInSync) {
         for (TopicImage topic : image.topics().values()) {
-            String own = topic.configs().get(MIN_IN_SYNC);
-            int min = own == null ? minInSync : Integer.parseInt(own.strip());
+            int min = TopicKey.MIN_IN_SYNC.of(topic.configs(), minInSync);
             for (PartitionImage partition : topic.partitions()) {
                 if (partition.leader() == PartitionImage.NO_LEADER) {
                     offline.add(topic, partition);
@@ -85,7 +83,9 @@ public final class ReplicaCounts {
     List<Problem> problems() {
         return Stream.of(
                         offline.problem(ProblemCode.PARTITIONS_OFFLINE, "no leader"),
-                        underMinIsr.problem(ProblemCode.UNDER_MIN_ISR, "fewer in-sync replicas than " + MIN_IN_SYNC),
+                        underMinIsr.problem(
+                                ProblemCode.UNDER_MIN_ISR,
+                                "fewer in-sync replicas than " + TopicKey.MIN_IN_SYNC.name()),
                         underReplicated.problem(ProblemCode.UNDER_REPLICATED, "replicas that are not in sync"))
                 .flatMap(it -> it)
                 .toList();

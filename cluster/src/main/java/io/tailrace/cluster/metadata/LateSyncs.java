@@ -28,7 +28,6 @@ public final class LateSyncs {
      * because the key has no cluster-wide default.
      */
     public static boolean isOn(Map<String, String> topicConfigs) {
-        String value = topicConfigs.get(KEY);
-        return value != null && Boolean.parseBoolean(value.strip());
+        return TopicKey.LATE_SYNCS.of(topicConfigs);
     }
 }

@@ -16,7 +16,7 @@ public final class Recall {
     private Recall() {}
 
     public static boolean isOn(Map<String, String> topicConfigs) {
-        return Boolean.parseBoolean(topicConfigs.getOrDefault(KEY, "").strip());
+        return TopicKey.RECALL.of(topicConfigs);
     }
 
     /** Returns true if a change of a topic's settings completes its recall. */

@@ -4,7 +4,6 @@ package io.tailrace.cluster.metadata;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +33,7 @@ public record RemoteImage(Optional<Uuid> storeId, Map<Uuid, Map<Integer, RemoteL
      * cluster-wide default.
      */
     public static boolean isEnabled(Map<String, String> topicConfigs) {
-        String value = topicConfigs.get(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG);
-        return value != null && Boolean.parseBoolean(value.strip());
+        return TopicKey.REMOTE_STORAGE.of(topicConfigs);
     }
 
     /**

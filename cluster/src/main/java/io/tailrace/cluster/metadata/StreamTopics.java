@@ -4,7 +4,6 @@ package io.tailrace.cluster.metadata;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.TopicConfig;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The topic config that makes each key a durable stream. One machine at the leader of each partition then orders all its
@@ -34,19 +33,15 @@ public final class StreamTopics {
     private StreamTopics() {}
 
     public static boolean isEnabled(Map<String, String> topicConfigs) {
-        return isTrue(topicConfigs.get(KEY));
+        return TopicKey.STREAMS.of(topicConfigs);
     }
 
     public static boolean isPublic(Map<String, String> topicConfigs) {
-        return isEnabled(topicConfigs) && isTrue(topicConfigs.get(PUBLIC_KEY));
+        return isEnabled(topicConfigs) && TopicKey.PUBLIC_STREAMS.of(topicConfigs);
     }
 
     public static boolean isVersion2(Map<String, String> topicConfigs) {
         return topicConfigs.getOrDefault(FEATURE, "").strip().equals(Short.toString(VERSION_2));
-    }
-
-    private static boolean isTrue(@Nullable String value) {
-        return value != null && Boolean.parseBoolean(value.strip());
     }
 
     /** Returns the configs of a new topic of streams. Unless they say otherwise, it keeps each stream whole until it ends. */

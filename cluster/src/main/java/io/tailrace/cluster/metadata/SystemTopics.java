@@ -38,7 +38,7 @@ public final class SystemTopics {
     }
 
     private static boolean isLifted(String topic, Map<String, String> configs) {
-        return !topic.equals(REVOCATIONS) && value(configs, PROTECTION_KEY).equalsIgnoreCase("false");
+        return !topic.equals(REVOCATIONS) && !TopicKey.PROTECTION.of(configs);
     }
 
     /** Returns why a protected topic refuses a change, and the next step. */

@@ -15,7 +15,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.log.TopicSettings;
+import io.tailrace.cluster.metadata.TopicKey;
 import io.tailrace.protocol.ClientRack;
 import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Future;
@@ -248,8 +248,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
             Errors error = batchError(context.apiVersion(), batches);
             if (error == Errors.NONE) {
                 NamedSchemas named = NamedSchemas.ifDemanded(topic);
-                boolean isTrusted = named == null
-                        && "false".equalsIgnoreCase(topic.configs().get(TopicSettings.RECORDS_CHECK));
+                boolean isTrusted = named == null && !TopicKey.RECORDS_CHECK.of(topic.configs());
                 split.add(PartitionKey.of(topic, partition.index()), batches, answer, named, isTrusted);
             } else {
                 split.refuse(answer, error);
