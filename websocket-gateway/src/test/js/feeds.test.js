@@ -125,3 +125,12 @@ test('a feed from latest that joins another shows only later records', async (t)
   it.write(0, 2);
   assert.deepEqual([await it.catchUp(), later.records.map((record) => record.json)], [[1, 2], [2]]);
 });
+
+test('a feed makes its own attempt if an equal one has failed', async (t) => {
+  const it = await listed(t, {});
+  it.say({ type: 'err', code: 'unknown-topic' });
+  await until(() => it.view.state === 'failed');
+  follow(it.client, 't', {}, () => {});
+  await it.opening(2);
+  assert.equal(it.view.state, 'failed');
+});

@@ -91,8 +91,8 @@ export class Tailrace {
     if (!token && this.state !== 'failed') throw new TailraceError('unsupported', false, 'there is no token: pass one, or a function that gets one');
     this.#login.replace(token);
     if (this.state === 'failed') this.#connection.disconnect('idle');
-    // Finds a change of user now, so that it does not fail the new user's first calls. The next connection handles a failure of the function.
-    if (!this.#connection.isOpen && this.#login.hasClaims) await this.#login.token().catch(() => {});
+    // A change of user that is found only later would fail the new user's first calls.
+    if (!this.#connection.isOpen) await this.#login.identify();
     await this.#connection.renewToken();
     this.#onRefreshed();
   }

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frames "hello" and "welcome", with which a connection logs in and renews its token.
 
-import { backoffMs } from './timing.js';
+import { TOKEN_MS, backoffMs } from './timing.js';
 
 /** The token is renewed when a tenth of its lifetime is left, but at most this long before it expires. */
 const RENEWAL_MS = 60_000;
-
-/** The token function is called again if it has not settled within this time, as its request may hang for minutes. */
-const TOKEN_MS = 10_000;
 
 /** How often a client that was admitted before retries if it gets no valid token. With the backoff, that takes about a minute. */
 const TOKEN_RETRIES = 10;

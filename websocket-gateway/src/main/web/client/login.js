@@ -3,6 +3,7 @@
 
 import { fromBase64Url } from './base64.js';
 import { TailraceError } from './errors.js';
+import { TOKEN_MS } from './timing.js';
 
 /** How long the token that has revealed a new user serves for the next connection. */
 const HANDOVER_MS = 10_000;
@@ -42,10 +43,6 @@ export class Login {
     return typeof this.source === 'function';
   }
 
-  get hasClaims() {
-    return this.#claimed !== undefined;
-  }
-
   /** @param {TokenSource} source */
   replace(source) {
     this.source = source;
@@ -81,6 +78,14 @@ export class Login {
     const token = (this.lastToken = result ? result.trim() : result);
     this.#checkClaims(token);
     return token;
+  }
+
+  /** Finds a change of user without a connection. The next connection handles a token function that fails or hangs. */
+  async identify() {
+    if (!this.#claimed) return;
+    let timer;
+    await Promise.race([this.token().catch(() => {}), new Promise((resolve) => (timer = setTimeout(resolve, TOKEN_MS)))]);
+    clearTimeout(timer);
   }
 
   /**

@@ -26,8 +26,9 @@ export function joinFeed(client, key, start, open, follower) {
   if (!feedsByClient.has(client)) feedsByClient.set(client, new Map());
   const feeds = feedsByClient.get(client);
   const id = canonical(key) ?? follower;
-  if (!feeds.has(id)) feeds.set(id, new SharedFeed(client, start, open, () => feeds.delete(id)));
-  const shared = feeds.get(id);
+  let shared = feeds.get(id);
+  // A failed feed is not restarted for a newcomer, which its followers might then unmount and mount forever.
+  if (!shared || shared.view.state === 'failed') feeds.set(id, (shared = new SharedFeed(client, start, open, () => feeds.get(id) === shared && feeds.delete(id))));
   shared.add(follower);
   return { shared, leave: () => shared.remove(follower) };
 }
@@ -59,7 +60,7 @@ class SharedFeed {
   /** @param {Follower} follower */
   add(follower) {
     this.#followers.add(follower);
-    if (!this.feed || this.view.state === 'failed') return this.restart();
+    if (this.#followers.size === 1) return this.restart();
     const opened = this.#opened;
     queueMicrotask(() => {
       if (!this.#followers.has(follower) || this.view === this.#start) return;
