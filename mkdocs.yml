@@ -92,6 +92,7 @@ nav:
   - Guides:
       - Browsers:
           - guides/gateway.md
+          - guides/live-tables.md
           - guides/chat.md
           - guides/durable-streams.md
           - The browser client: clients/browser.md

@@ -7,43 +7,9 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import { SignJWT } from 'jose';
-import { WebSocket } from 'ws';
-import { connect } from '../../main/web/client.js';
 import { follow, followMembers } from '../../main/web/feed.js';
 import { FRAMEWORKS, unref } from './frameworks.js';
-
-const NODE = process.argv[2];
-
-async function backend(path, body, method = 'POST') {
-  const response = await fetch(`${NODE}v1/${path}`, { method, headers: { authorization: `Basic ${btoa('shop:secret')}`, 'content-type': 'application/json' }, body: JSON.stringify(body) });
-  assert.ok(response.ok, await response.clone().text());
-  return response.json();
-}
-
-const createTopic = (name, partitions = 1) => backend('admin/topics', { name, partitions });
-const tokenFor = async (name, grants, seconds) => (await backend('tokens', { name, grants, seconds })).token;
-const numbers = (from, until) => Array.from({ length: until - from }, (none, i) => from + i);
-
-/** Returns a client that ends with the test, and its sockets. */
-function page(t, token, open = connect) {
-  const sockets = [];
-  class Socket extends WebSocket {
-    constructor(...given) {
-      super(...given);
-      sockets.push(this);
-    }
-  }
-  const client = open(`${NODE}v1/socket`, { WebSocket: Socket, token });
-  t.after(() => client.close());
-  return { client, sockets };
-}
-
-async function until(condition) {
-  for (let turn = 0; !(await condition()); turn++) {
-    assert.ok(turn < 6000, `never true: ${condition}`);
-    await sleep(10);
-  }
-}
+import { backend, createTopic, numbers, page, tokenFor, until } from './real-node.js';
 
 test('a list pages back to the first record of its key, also past those that its limit dropped', async (t) => {
   await createTopic('paged', 3);

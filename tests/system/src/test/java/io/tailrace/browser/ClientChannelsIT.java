@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import java.nio.file.Path;
+import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.junit.jupiter.api.Tag;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the tests of {@code client.js} that need a real node, which are in {@code on-a-node.js} beside those with mock servers. */
+/** Runs the tests of {@code client.js} that need a real node, which are beside those with mock servers. */
 @Timeout(300)
 @Tag("browser")
 final class ClientChannelsIT {
@@ -25,9 +26,11 @@ final class ClientChannelsIT {
                 Admin admin = node.admin()) {
             addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
 
-            assertThat(NodeTools.run(checks, "node", "--test-reporter=tap", "on-a-node.js", node.web()))
-                    .contains("# fail 0")
-                    .doesNotContain("# pass 0");
+            for (String tests : List.of("on-a-node.js", "views-on-a-node.js")) {
+                assertThat(NodeTools.run(checks, "node", "--test-reporter=tap", tests, node.web()))
+                        .contains("# fail 0")
+                        .doesNotContain("# pass 0");
+            }
         }
     }
 }

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,7 +39,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs one set of pages by WebSocket and by the fallback, behind nginx with the configuration of docs/guides/chat.md.
- * Without the socket's route, that configuration stands for a network that blocks WebSockets.
+ * Without the upgrade headers, that configuration leads to long polling, and without the socket's route to server-sent
+ * events.
  */
 @Timeout(240)
 @Tag("browser")
@@ -97,6 +99,8 @@ final class TransportsIT {
             SITES.add(Named.of("WebSocket" + guide.getValue(), new Site(proxy(nginx.get(), guide.getKey()), true)));
             SITES.add(Named.of("fallback" + guide.getValue(), new Site(proxy(nginx.get(), blocking), false)));
         }
+        String withoutUpgrades = printed.group(1).replaceAll("proxy_set_header (Upgrade|Connection) .*", "");
+        SITES.add(Named.of("long polling", new Site(proxy(nginx.get(), withoutUpgrades), false)));
         browser = new Chromium();
     }
 
@@ -190,6 +194,24 @@ final class TransportsIT {
                 """;
         assertThat(run(site, script))
                 .isEqualTo("[['one','two'],'three','four',true,'four','not-authorized','not-authorized']");
+    }
+
+    /** Clients in one page share the browser's six connections, as those in several tabs do. */
+    @Test
+    void longPollingLeavesConnectionsForTheSite() {
+        String script =
+                """
+                await write('team', 'first');
+                const seen = new Set();
+                for (let tab = 0; tab < 3; tab++) {
+                  const client = open(await token({}));
+                  for (let i = 0; i < 5; i++) seen.add(await outcome(client.subscribe(topic, { filter: { key: 'team' }, from: 'earliest' }).next()));
+                  await client.presence(topic, { data: {} }).next();
+                  seen.add(await outcome(client.publish(topic, 'later', { key: 'team' })));
+                }
+                return [...seen, (await fetch('/')).status];
+                """;
+        assertThat(run(SITES.getLast().getPayload(), script)).isEqualTo("['first','passed',200]");
     }
 
     @ParameterizedTest
