@@ -100,7 +100,7 @@ public final class Broker {
         core.health.watch(ProblemCode.CLUSTER_CONFLICT, () -> clusterPort.conflict().stream()
                 .toList());
         core.health.watch(() -> CertificateWatch.problems(core.live.get(), Instant.now()));
-        this.gateway = new GatewayDeployment(vertx, config);
+        this.gateway = new GatewayDeployment(vertx, config, storage.space());
         core.health.watch(ProblemCode.TOKENS_REJECTED, gateway::problems);
         this.listenerDeps = ListenerDependencies.plain(
                         new RequestBudget(config.network().queuedMaxBytes()), core.metrics.listeners())

@@ -78,11 +78,13 @@ final class GatewayDeployment {
 
     private final Vertx vertx;
     private final BrokerConfig config;
+    private final DiskSpace space;
     private final AtomicReference<@Nullable String> deployed = new AtomicReference<>();
     private final AtomicReference<@Nullable Followers> followers = new AtomicReference<>();
     private final List<GatewayVerticle> loops = new CopyOnWriteArrayList<>();
 
-    GatewayDeployment(Vertx vertx, BrokerConfig config) {
+    GatewayDeployment(Vertx vertx, BrokerConfig config, DiskSpace space) {
+        this.space = space;
         this.vertx = vertx;
         this.config = config;
     }
@@ -133,7 +135,7 @@ final class GatewayDeployment {
                 vertx,
                 peers.logs(),
                 metadata,
-                new RealDisk(),
+                space.guard(new RealDisk()),
                 config.storage().dirs().getFirst().resolve(KEY_INDEXES),
                 config.storage().minFreeBytes());
         Visitor node = new Visitor(NodeApis.NODE, "", door.access());

@@ -239,6 +239,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
             if (message instanceof WebSocketFrame frame) {
                 hasReadMessage |= frame.isFinalFragment();
                 context.dispatch(frame, this::onFrame);
+                ConnectionMemory.frameHandled(channel.channel(), begun == null ? 0 : begun.length);
             }
         } finally {
             ReferenceCountUtil.release(message);

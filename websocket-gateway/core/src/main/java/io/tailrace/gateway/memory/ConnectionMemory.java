@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.memory;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
@@ -23,15 +24,18 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionMemory extends ChannelDuplexHandler implements SendQueue.Client {
 
     // The live heap of a connection, as in docs/operations/sizing.md.
-    private static final int HTTP_BYTES = 8_000;
-    private static final int WEBSOCKET_BYTES = 2_200;
-    private static final int TLS_BYTES = 10_000;
+    private static final int HTTP_BYTES = 4_000;
+    private static final int WEBSOCKET_BYTES = 2_400;
+    private static final int TLS_BYTES = 6_000;
 
     /** A full node closes HTTP connections without traffic for this long. Streams and long polls write more often. */
     static final long IDLE_MS = 45_000;
 
     /** The index of this handler's flag among the channel's user-defined writability flags. */
     private static final int WRITABILITY_FLAG = 7;
+
+    /** An incomplete message is charged from this size on, so that a full node still takes ordinary ones. */
+    private static final int LARGE_MESSAGE_BYTES = 32 * 1024;
 
     private final GatewayMemory memory;
     private final Channel channel;
@@ -42,6 +46,10 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     /** Null until the socket first leaves bytes unsent, which most never do. */
     private @Nullable SendQueue queue;
 
+    /** The bytes that a WebSocket has received of an incomplete message. */
+    private int incompleteBytes;
+
+    private boolean isWebSocket;
     private boolean hasTraffic;
     private boolean hasUser;
     private boolean awaitsDrain;
@@ -75,8 +83,17 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
         ConnectionMemory it = of(channel);
         if (it != null) {
             it.cancelIdleTimer();
+            it.isWebSocket = true;
             it.heapBytes += WEBSOCKET_BYTES - HTTP_BYTES;
             it.reservation.resize(it.heapBytes);
+        }
+    }
+
+    /** Reports that a WebSocket has handled a frame, and keeps this many bytes of a fragmented message. */
+    public static void frameHandled(Channel channel, int keptBytes) {
+        ConnectionMemory it = of(channel);
+        if (it != null) {
+            it.incompleteBytes = keptBytes;
         }
     }
 
@@ -145,8 +162,19 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     }
 
     @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        if (isWebSocket && message instanceof ByteBuf bytes) {
+            incompleteBytes += bytes.readableBytes();
+        }
+        ctx.fireChannelRead(message);
+    }
+
+    @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         hasTraffic = true;
+        if (!reservation.tryResize((long) heapBytes + (incompleteBytes < LARGE_MESSAGE_BYTES ? 0 : incompleteBytes))) {
+            abort();
+        }
         ctx.fireChannelReadComplete();
     }
 

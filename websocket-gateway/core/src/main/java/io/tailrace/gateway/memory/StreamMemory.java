@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class StreamMemory implements SendQueue.Client {
 
     /** The live heap of a request, its response and its routing state. */
-    private static final int STREAM_BYTES = 4_000;
+    private static final int STREAM_BYTES = 3_000;
 
     private static final int MAX_UNSENT_BYTES = 256 * 1024;
 

@@ -8,6 +8,9 @@ import io.tailrace.gateway.frames.FrameWriter;
 import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.GatewayMemory.Reservation;
+import io.tailrace.gateway.memory.GatewayMemory.Use;
 import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
@@ -24,14 +27,19 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** The share group subscriptions of one WebSocket, by subscription id. */
 final class ShareMembers {
+
+    /** The estimated heap of a member, beyond that of a plain subscription. */
+    private static final int MEMBER_BYTES = 4_000;
 
     private final LoopDependencies shared;
     private final FrameWriter writer;
     private final Consumer<ServerFrame> answer;
     private final Map<Long, ShareSubscription> members = new HashMap<>(2);
+    private final Map<Long, Reservation> reservations = new HashMap<>(2);
 
     /**
      * Starts without any subscriptions.
@@ -69,6 +77,15 @@ final class ShareMembers {
             refuse(frame.id(), refusal.get());
             return;
         }
+        long bytes = MEMBER_BYTES
+                + GatewayMemory.subscriptionBytes(found.topic().partitions().size());
+        Reservation memory = GatewayMemory.ofThisProcess().tryReserve(Use.SUBSCRIPTIONS, visitor.endUser(), bytes);
+        if (memory == null) {
+            answer.accept(new ServerFrame.Failed(
+                    OptionalLong.of(frame.id()), OptionalLong.empty(), ErrorCode.UNAVAILABLE, GatewayMemory.FULL));
+            return;
+        }
+        reservations.put(frame.id(), memory);
         ShareSubscription.Params params = new ShareSubscription.Params(
                 visitor,
                 frame.group(),
@@ -135,10 +152,18 @@ final class ShareMembers {
     }
 
     void leave(long id) {
-        ShareSubscription member = members.remove(id);
+        ShareSubscription member = remove(id);
         if (member != null) {
             member.close();
         }
+    }
+
+    private @Nullable ShareSubscription remove(long id) {
+        Reservation memory = reservations.remove(id);
+        if (memory != null) {
+            memory.close();
+        }
+        return members.remove(id);
     }
 
     void close() {
@@ -165,7 +190,7 @@ final class ShareMembers {
 
         @Override
         public void refused(ErrorCode code, String text) {
-            members.remove(id);
+            remove(id);
             writer.send(new ServerFrame.Failed(OptionalLong.of(id), OptionalLong.empty(), code, text));
         }
 

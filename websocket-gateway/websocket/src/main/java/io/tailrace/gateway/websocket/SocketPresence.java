@@ -9,6 +9,9 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.frames.FrameWriter;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.GatewayMemory.Reservation;
+import io.tailrace.gateway.memory.GatewayMemory.Use;
 import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.MemberList;
@@ -224,7 +227,13 @@ public final class SocketPresence {
             refuse(frame.id(), found.error(), found.text());
             return;
         }
-        Watch watch = new Watch(frame, room);
+        Reservation memory =
+                GatewayMemory.ofThisProcess().tryReserve(Use.PRESENCE, visitor.endUser(), Watch.HEAP_BYTES);
+        if (memory == null) {
+            refuse(frame.id(), ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
+            return;
+        }
+        Watch watch = new Watch(frame, room, memory);
         watches.put(frame.id(), watch);
         shared.presence().watch(room, shared.context(), watch);
         if (frame.signals()) {
@@ -265,6 +274,7 @@ public final class SocketPresence {
     void unwatch(long id) {
         Watch watch = watches.remove(id);
         if (watch != null) {
+            watch.memory.close();
             shared.presence().unwatch(watch.room, shared.context(), watch);
             shared.loop().users().signals().remove(watch.room, watch.listener);
         }
@@ -310,6 +320,9 @@ public final class SocketPresence {
      */
     private final class Watch implements Consumer<MemberList> {
 
+        static final int HEAP_BYTES = 1_200;
+
+        private final Reservation memory;
         private final ClientFrame.Watch frame;
         private final Room room;
         private @Nullable MemberList sentList;
@@ -317,7 +330,8 @@ public final class SocketPresence {
         private final Signals.Listener listener =
                 new Signals.Listener(shared.context(), SocketPresence.this, this::onSignal);
 
-        Watch(ClientFrame.Watch frame, Room room) {
+        Watch(ClientFrame.Watch frame, Room room, Reservation memory) {
+            this.memory = memory;
             this.frame = frame;
             this.room = room;
         }
