@@ -218,6 +218,9 @@ final class MirrorBack {
         theirs.skipAll();
         move(waiting, partition, Math.min(sourceEnd + copied, theirs.firstSkipped));
         isShifted |= sourceEnd + copied != end;
+        if (isShifted) {
+            groups.forEach(group -> group.forgetFinishedWork(partition));
+        }
         if (theirs.skipped > 0) {
             writtenAtSource.add(partition.topic());
         }

@@ -67,6 +67,16 @@ record ReturningGroup(
         }));
     }
 
+    /**
+     * Removes the metadata in which the reactive client lists finished offsets. In a shifted partition, these belong to
+     * other records, even if the committed offset stays the same.
+     */
+    void forgetFinishedWork(TopicPartition partition) {
+        if (metadata.getOrDefault(partition, "").startsWith("tailrace:")) {
+            metadata.remove(partition);
+        }
+    }
+
     void commit(Cluster source) {
         if (!isShare) {
             GroupChanges.commit(source, id, offsets, metadata);

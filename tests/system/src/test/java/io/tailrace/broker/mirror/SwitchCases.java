@@ -157,10 +157,14 @@ abstract class SwitchCases extends MirrorCases {
         eventually(() -> assertThat(target.read(partition)).endsWith("6=new1"));
         target.commit("shifted", partition, 6);
         target.commit("shifted", forgotten, 2);
+        target.admin.alterConsumerGroupOffsets("ahead", Map.of(partition, new OffsetAndMetadata(0, "tailrace:1:0:9:9:GQ=="))).all().get();
         assertThat(target.mirror("back", source.address, "shifted")).containsPattern("shifted +1 +0 +2 +1 +shifted");
         assertThat(source.read(partition)).containsExactly("0=old0", "1=new0", "2=new1");
         assertThat(source.read(forgotten)).containsExactly("0=forgotten0", "1=new0", "2=new1");
-        assertThat(source.committed("shifted").get(partition).offset()).isEqualTo(2);
+        assertThat(source.committed("shifted")).containsEntry(partition, new OffsetAndMetadata(2, "at 6"));
+        assertThat(source.committed("ahead"))
+                .as("finished offsets would name other records")
+                .containsEntry(partition, new OffsetAndMetadata(0, ""));
         assertThat(source.committed("shifted").get(forgotten).offset())
                 .as("no record stays unread")
                 .isZero();
