@@ -5,6 +5,7 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
+import io.tailrace.client.internal.runtime.Traces;
 import io.vertx.core.Context;
 import io.vertx.core.spi.tracing.SpanKind;
 import io.vertx.core.spi.tracing.TagExtractor;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Reports the client's sends and processed records as observations, which Spring Boot turns into timers and spans. It
  * ignores all else that Vert.x traces.
  */
-final class ObservationTracer implements VertxTracer<Observation, Observation> {
+final class ObservationTracer implements VertxTracer<Observation, Observation>, Traces.Scopes {
 
     private final ObservationRegistry registry;
 
@@ -100,6 +101,12 @@ final class ObservationTracer implements VertxTracer<Observation, Observation> {
         if (send != null) {
             stop(send, failure);
         }
+    }
+
+    @Override
+    public Runnable open(Context context) {
+        Observation work = running.get(context);
+        return work == null ? () -> {} : work.openScope()::close;
     }
 
     private static boolean isRecord(Map<String, String> tags) {

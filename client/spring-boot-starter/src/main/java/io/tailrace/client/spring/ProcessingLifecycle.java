@@ -7,6 +7,8 @@ import io.tailrace.client.TailraceClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -26,13 +28,22 @@ final class ProcessingLifecycle implements SmartLifecycle {
     private final ListableBeanFactory beans;
     private final boolean startsProcessings;
     private final Duration timeout;
+    private final @Nullable Duration restartDelay;
+
+    /** The number of stops, so that a restart that was planned before a stop never runs. Guarded by this. */
+    private int stopCount;
 
     /** Found at the start, because Spring creates no bean during a shutdown. */
     private volatile List<TailraceClient> clients = List.of();
 
     private volatile boolean isRunning;
 
-    ProcessingLifecycle(ListableBeanFactory beans, boolean startsProcessings, Duration timeout) {
+    /** @param restartDelay the pause after which a failed processing starts again, or null for never */
+    ProcessingLifecycle(ListableBeanFactory beans, boolean startsProcessings, Duration timeout, @Nullable Duration restartDelay) {
+        if (restartDelay != null && restartDelay.toMillis() <= 0) {
+            throw new IllegalArgumentException("tailrace.restart-delay must be positive, such as 10s");
+        }
+        this.restartDelay = restartDelay;
         this.beans = beans;
         this.startsProcessings = startsProcessings;
         this.timeout = timeout;
@@ -48,7 +59,8 @@ final class ProcessingLifecycle implements SmartLifecycle {
         }
     }
 
-    private static void start(String name, Processing<?, ?> processing) {
+    private synchronized void start(String name, Processing<?, ?> processing) {
+        int stopsAtStart = stopCount;
         Uni<Void> run;
         try {
             run = processing.run();
@@ -58,13 +70,28 @@ final class ProcessingLifecycle implements SmartLifecycle {
         run.subscribe()
                 .with(
                         ended -> log.info("processing {} has finished", name),
-                        failure -> log.error("processing {} has stopped with a failure", name, failure));
+                        failure -> {
+                            log.error("processing {} has stopped with a failure", name, failure);
+                            if (restartDelay != null) {
+                                CompletableFuture.delayedExecutor(restartDelay.toMillis(), TimeUnit.MILLISECONDS)
+                                        .execute(() -> restart(name, processing, stopsAtStart));
+                            }
+                        });
         log.info("processing {} has started", name);
+    }
+
+    private synchronized void restart(String name, Processing<?, ?> processing, int stopsAtStart) {
+        if (stopCount == stopsAtStart) {
+            start(name, processing);
+        }
     }
 
     /** Blocks instead of calling back, so that the timeout of Spring's shutdown phases cannot cut the work short. */
     @Override
     public void stop() {
+        synchronized (this) {
+            stopCount++;
+        }
         isRunning = false;
         CompletableFuture.allOf(clients.stream().map(this::leaveGroups).toArray(CompletableFuture<?>[]::new))
                 .join();

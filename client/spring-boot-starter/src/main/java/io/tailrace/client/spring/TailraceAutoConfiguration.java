@@ -7,11 +7,15 @@ import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxBuilder;
 import io.vertx.core.spi.VertxTracerFactory;
+import java.time.Duration;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
@@ -58,8 +62,17 @@ public final class TailraceAutoConfiguration {
     }
 
     @Bean
-    ProcessingLifecycle tailraceLifecycle(ListableBeanFactory beans, TailraceProperties properties) {
-        return new ProcessingLifecycle(beans, properties.autoStartup(), properties.shutdownTimeout());
+    ProcessingLifecycle tailraceLifecycle(ListableBeanFactory beans, TailraceProperties properties, Environment environment) {
+        // A new component of TailraceProperties would change its released constructor.
+        Duration restartDelay = Binder.get(environment).bind("tailrace.restart-delay", Duration.class).orElse(null);
+        return new ProcessingLifecycle(beans, properties.autoStartup(), properties.shutdownTimeout(), restartDelay);
+    }
+
+    /** Off by default, because the beans may be meant for Spring Kafka and another cluster. */
+    @Bean
+    @ConditionalOnProperty(name = "tailrace.create-declared-topics", havingValue = "true")
+    DeclaredTopics tailraceDeclaredTopics(TailraceClient client, ObjectProvider<NewTopic> topics) {
+        return new DeclaredTopics(client, topics);
     }
 
     @Bean

@@ -13,8 +13,10 @@ import io.tailrace.client.Producer;
 import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -147,6 +149,43 @@ final class ProcessingLifecycleTest extends StarterFixture {
                     assertThat(client.health().await().atMost(TIMEOUT).reading())
                             .isEmpty();
                 });
+    }
+
+    static final class FailingTwice {
+
+        final List<String> begun = new CopyOnWriteArrayList<>();
+
+        @Bean
+        Processing<String, String> failing(TailraceClient client) {
+            return client.consumer(strings(), strings()).process("billing", "orders", order -> {
+                begun.add(order.value());
+                return begun.size() <= 2
+                        ? Uni.createFrom().failure(new IllegalStateException("the bank is down"))
+                        : Uni.createFrom().voidItem();
+            });
+        }
+    }
+
+    @Test
+    void aFailedProcessingStartsAgainWithItsRecord() {
+        application.withPropertyValues("tailrace.restart-delay=50ms").withBean(FailingTwice.class).run(context -> {
+            broker.write("orders", null, "first");
+            until(() -> broker.committed("billing").getOrDefault(ORDERS, 0L) == 1);
+            assertThat(context.getBean(FailingTwice.class).begun).containsExactly("first", "first", "first");
+            until(() -> context.getBean(TailraceClient.class).health().await().atMost(TIMEOUT).isHealthy());
+        });
+    }
+
+    @Test
+    void declaredTopicsAreCreatedBeforeTheProcessingsStartAndThenStayUnchanged() {
+        for (int partitions : List.of(5, 7)) {
+            application
+                    .withPropertyValues("tailrace.create-declared-topics=true")
+                    .withBean(NewTopic.class, () -> new NewTopic("orders", Optional.of(partitions), Optional.empty()))
+                    .withBean(Billing.class)
+                    .run(context -> assertThat(context.getBean(TailraceClient.class).admin().topic("orders").await().atMost(TIMEOUT).partitions())
+                            .hasSize(5));
+        }
     }
 
     static final class Idle {
