@@ -128,6 +128,11 @@ final class HttpApi {
         if (response.status() == 401) {
             throw loginRequired(response);
         }
+        if (response.status() == 403
+                && response.body() instanceof JsonObject error
+                && error.getValue("message") instanceof String reason) {
+            throw new CommandException(name + " at " + response.url() + " denies access: " + reason);
+        }
         if (response.status() != 200 || !(response.body() instanceof JsonObject body)) {
             throw new CommandException(
                     response.url() + " does not answer like " + name + " (status " + response.status() + ")");

@@ -27,18 +27,24 @@ record DeclaredTopics(TailraceClient client, ObjectProvider<NewTopic> topics) im
 
     private void create(NewTopic topic) {
         if (topic.replicasAssignments() != null) {
-            throw new IllegalStateException("topic " + topic.name() + " cannot be created with assigned replicas; give their number instead");
+            throw new IllegalStateException(
+                    "topic " + topic.name() + " cannot be created with assigned replicas; give their number instead");
         }
         try {
             client.admin()
-                    .createTopic(topic.name(), topic.numPartitions(), topic.replicationFactor(), Objects.requireNonNullElse(topic.configs(), Map.of()))
+                    .createTopic(
+                            topic.name(),
+                            topic.numPartitions(),
+                            topic.replicationFactor(),
+                            Objects.requireNonNullElse(topic.configs(), Map.of()))
                     .await()
                     .indefinitely();
             log.info("created topic {}", topic.name());
         } catch (TopicExistsException raced) {
             log.debug("another client has created topic {}", topic.name());
         } catch (RuntimeException failure) {
-            throw new IllegalStateException("topic " + topic.name() + " cannot be created: " + failure.getMessage(), failure);
+            throw new IllegalStateException(
+                    "topic " + topic.name() + " cannot be created: " + failure.getMessage(), failure);
         }
     }
 }

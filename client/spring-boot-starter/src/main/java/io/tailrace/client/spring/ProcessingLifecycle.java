@@ -39,7 +39,8 @@ final class ProcessingLifecycle implements SmartLifecycle {
     private volatile boolean isRunning;
 
     /** @param restartDelay the pause after which a failed processing starts again, or null for never */
-    ProcessingLifecycle(ListableBeanFactory beans, boolean startsProcessings, Duration timeout, @Nullable Duration restartDelay) {
+    ProcessingLifecycle(
+            ListableBeanFactory beans, boolean startsProcessings, Duration timeout, @Nullable Duration restartDelay) {
         if (restartDelay != null && restartDelay.toMillis() <= 0) {
             throw new IllegalArgumentException("tailrace.restart-delay must be positive, such as 10s");
         }
@@ -67,16 +68,13 @@ final class ProcessingLifecycle implements SmartLifecycle {
         } catch (IllegalStateException incomplete) {
             throw new IllegalStateException("the bean " + name + " cannot run: " + incomplete.getMessage(), incomplete);
         }
-        run.subscribe()
-                .with(
-                        ended -> log.info("processing {} has finished", name),
-                        failure -> {
-                            log.error("processing {} has stopped with a failure", name, failure);
-                            if (restartDelay != null) {
-                                CompletableFuture.delayedExecutor(restartDelay.toMillis(), TimeUnit.MILLISECONDS)
-                                        .execute(() -> restart(name, processing, stopsAtStart));
-                            }
-                        });
+        run.subscribe().with(ended -> log.info("processing {} has finished", name), failure -> {
+            log.error("processing {} has stopped with a failure", name, failure);
+            if (restartDelay != null) {
+                CompletableFuture.delayedExecutor(restartDelay.toMillis(), TimeUnit.MILLISECONDS)
+                        .execute(() -> restart(name, processing, stopsAtStart));
+            }
+        });
         log.info("processing {} has started", name);
     }
 

@@ -62,9 +62,12 @@ public final class TailraceAutoConfiguration {
     }
 
     @Bean
-    ProcessingLifecycle tailraceLifecycle(ListableBeanFactory beans, TailraceProperties properties, Environment environment) {
+    ProcessingLifecycle tailraceLifecycle(
+            ListableBeanFactory beans, TailraceProperties properties, Environment environment) {
         // A new component of TailraceProperties would change its released constructor.
-        Duration restartDelay = Binder.get(environment).bind("tailrace.restart-delay", Duration.class).orElse(null);
+        Duration restartDelay = Binder.get(environment)
+                .bind("tailrace.restart-delay", Duration.class)
+                .orElse(null);
         return new ProcessingLifecycle(beans, properties.autoStartup(), properties.shutdownTimeout(), restartDelay);
     }
 

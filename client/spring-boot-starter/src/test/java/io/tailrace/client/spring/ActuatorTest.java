@@ -137,13 +137,16 @@ final class ActuatorTest extends StarterFixture {
         ObservationRegistry registry = ObservationRegistry.create();
         registry.observationConfig().observationHandler(any -> true);
         List<String> names = new CopyOnWriteArrayList<>();
-        Runnable note = () -> names.add(registry.getCurrentObservation().getContext().getContextualName());
+        Runnable note =
+                () -> names.add(registry.getCurrentObservation().getContext().getContextualName());
         application.withBean(ObservationRegistry.class, () -> registry).run(context -> {
             broker.write("orders", null, "3");
             var consumer = context.getBean(TailraceClient.class).consumer(strings(), strings());
             for (Processing<String, String> processing : List.of(
                     consumer.process("blocking", "orders").blocking(order -> note.run()),
-                    consumer.process("reactive", "orders", order -> Uni.createFrom().voidItem().invoke(note)))) {
+                    consumer.process("reactive", "orders", order -> Uni.createFrom()
+                            .voidItem()
+                            .invoke(note)))) {
                 processing.run().subscribe().with(ended -> {}, failure -> names.add(failure.toString()));
             }
             until(() -> names.size() == 2);

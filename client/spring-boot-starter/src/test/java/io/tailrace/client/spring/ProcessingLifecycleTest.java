@@ -168,12 +168,19 @@ final class ProcessingLifecycleTest extends StarterFixture {
 
     @Test
     void aFailedProcessingStartsAgainWithItsRecord() {
-        application.withPropertyValues("tailrace.restart-delay=50ms").withBean(FailingTwice.class).run(context -> {
-            broker.write("orders", null, "first");
-            until(() -> broker.committed("billing").getOrDefault(ORDERS, 0L) == 1);
-            assertThat(context.getBean(FailingTwice.class).begun).containsExactly("first", "first", "first");
-            until(() -> context.getBean(TailraceClient.class).health().await().atMost(TIMEOUT).isHealthy());
-        });
+        application
+                .withPropertyValues("tailrace.restart-delay=50ms")
+                .withBean(FailingTwice.class)
+                .run(context -> {
+                    broker.write("orders", null, "first");
+                    until(() -> broker.committed("billing").getOrDefault(ORDERS, 0L) == 1);
+                    assertThat(context.getBean(FailingTwice.class).begun).containsExactly("first", "first", "first");
+                    until(() -> context.getBean(TailraceClient.class)
+                            .health()
+                            .await()
+                            .atMost(TIMEOUT)
+                            .isHealthy());
+                });
     }
 
     @Test
@@ -183,7 +190,12 @@ final class ProcessingLifecycleTest extends StarterFixture {
                     .withPropertyValues("tailrace.create-declared-topics=true")
                     .withBean(NewTopic.class, () -> new NewTopic("orders", Optional.of(partitions), Optional.empty()))
                     .withBean(Billing.class)
-                    .run(context -> assertThat(context.getBean(TailraceClient.class).admin().topic("orders").await().atMost(TIMEOUT).partitions())
+                    .run(context -> assertThat(context.getBean(TailraceClient.class)
+                                    .admin()
+                                    .topic("orders")
+                                    .await()
+                                    .atMost(TIMEOUT)
+                                    .partitions())
                             .hasSize(5));
         }
     }

@@ -37,6 +37,23 @@ final class SchemaCommandsIT {
     }
 
     @Test
+    void aClosedHttpPortNamesTheSettingThatOpensIt() {
+        try (BrokerFixture secured = BrokerFixture.start(
+                dir.resolve("secured"),
+                "http.port",
+                Integer.toString(FreePorts.one()),
+                "listener.security.protocol.map",
+                "PLAINTEXT:SASL_PLAINTEXT",
+                "sasl.enabled.mechanisms",
+                "PLAIN",
+                "listener.name.plaintext.plain.sasl.jaas.config",
+                "org.apache.kafka.common.security.plain.PlainLoginModule required user_admin=\"secret\";")) {
+            TypedLine line = TypedLine.run(secured.address(), new byte[0], "schemas", "--login", "admin:secret");
+            assertThat(line.complaints()).contains("denies access", "set http.authentication=basic");
+        }
+    }
+
+    @Test
     void avroIsWrittenAndReadAsJson() throws Exception {
         Path schema = Files.writeString(dir.resolve("order.avsc"), ORDER.formatted(""), UTF_16);
         assertThat(run("", "schemas", "register", "orders-value", schema.toString()))

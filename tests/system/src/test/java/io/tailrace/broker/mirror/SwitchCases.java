@@ -157,7 +157,11 @@ abstract class SwitchCases extends MirrorCases {
         eventually(() -> assertThat(target.read(partition)).endsWith("6=new1"));
         target.commit("shifted", partition, 6);
         target.commit("shifted", forgotten, 2);
-        target.admin.alterConsumerGroupOffsets("ahead", Map.of(partition, new OffsetAndMetadata(0, "tailrace:1:0:9:9:GQ=="))).all().get();
+        target.admin
+                .alterConsumerGroupOffsets(
+                        "ahead", Map.of(partition, new OffsetAndMetadata(0, "tailrace:1:0:9:9:GQ==")))
+                .all()
+                .get();
         assertThat(target.mirror("back", source.address, "shifted")).containsPattern("shifted +1 +0 +2 +1 +shifted");
         assertThat(source.read(partition)).containsExactly("0=old0", "1=new0", "2=new1");
         assertThat(source.read(forgotten)).containsExactly("0=forgotten0", "1=new0", "2=new1");
