@@ -267,7 +267,10 @@ export class Connection {
     try {
       const { status } = await fetch(new URL('../healthz', this.#addresses.current.replace(/^ws/, 'http')), { mode: 'no-cors', signal: AbortSignal.timeout(OPEN_MS) });
       if (status >= 500) return this.#lost(search, undefined, trouble); // a proxy responds for a node that is down
-      const { EventSocket } = await this.#transports.loadFallback();
+      const { EventSocket } = await this.#transports.loadFallback().catch((failure) => {
+        console.error(`tailrace: no WebSocket gets through, and fallback.js cannot be loaded; it belongs beside client.js: ${failure.message}`);
+        throw failure;
+      });
       if (this.#socket !== search || !this.#isBusy()) return this.#lost(search);
       console.info('tailrace: no WebSocket gets through here; the client continues by HTTP requests');
       this.#socket = null;
