@@ -11,7 +11,6 @@ import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -42,8 +41,8 @@ final class LargeTablesIT {
     static void start() throws Exception {
         node = new ClusterProcesses(dir, 1);
         port = FreePorts.one();
-        List<String> flags = new ArrayList<>(NodeJvm.SMALL);
-        flags.addAll(List.of("-Xmx256m", "-XX:MaxDirectMemorySize=384m"));
+        List<String> flags =
+                SCALE == 1 ? NodeJvm.SMALL : List.of("-Xmx256m", "-XX:MaxDirectMemorySize=384m", "-XX:+UseSerialGC");
         node.start(1, NodeJvm.tailrace(flags), "http.port", Integer.toString(port));
         node.eventually(() -> assertThat(
                         Http.get("http://localhost:" + port + "/readyz").statusCode())

@@ -3,6 +3,7 @@ package io.tailrace.gateway.http;
 
 import io.tailrace.gateway.session.ErrorCode;
 import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Route;
@@ -53,6 +54,20 @@ public final class Answers {
 
     public static JsonObject error(String code, boolean retriable, String text) {
         return new JsonObject().put("code", code).put("retriable", retriable).put("text", text);
+    }
+
+    /** Responds with 503. An EventSource for records gets an empty stream instead, as it gives up after any error status. */
+    public static void retryLater(HttpServerRequest request, long delayMs, String text) {
+        if (HttpMethod.GET.equals(request.method())
+                && request.path().matches("/v1/topics/[^/]+/records/?")
+                && String.valueOf(request.getHeader("accept")).contains("text/event-stream")) {
+            send(request.response(), 200, "text/event-stream", ": " + text + "\nretry: " + delayMs + "\n\n");
+        } else {
+            error(
+                    request.response().putHeader("retry-after", Long.toString(delayMs / 1000)),
+                    ErrorCode.UNAVAILABLE,
+                    text);
+        }
     }
 
     /** Responds with NOT_AUTHORIZED. */

@@ -9,7 +9,6 @@ import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.OriginPolicy;
-import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.subscription.EndUsers;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.vertx.core.Future;
@@ -305,7 +304,7 @@ public final class HttpAuthenticator {
      */
     public void refuse(HttpServerRequest request, Throwable why) {
         if (why instanceof NotReadyException) {
-            Answers.error(request.response(), ErrorCode.UNAVAILABLE, String.valueOf(why.getMessage()));
+            Answers.retryLater(request, 1_000, String.valueOf(why.getMessage()));
         } else {
             unauthorized(request, String.valueOf(why.getMessage()));
         }

@@ -181,7 +181,7 @@ final class PartitionFollower {
             long nowMs = SteadyClock.nowMs();
             long end = result.lastStableOffset();
             // Only half of the time counts, because a tombstone's time starts with the cleaner's pass.
-            rows.append(aborted(result), batches, nowMs - currentAsOfMs >= host.deleteRetentionMs() / 2);
+            rows.append(aborted(result), batches, end, nowMs - currentAsOfMs >= host.deleteRetentionMs() / 2);
             isAtEnd = !batches.hasRemaining() || rows.position().offset() >= end;
             if (sync == syncs) {
                 syncEnd = Math.min(syncEnd, end);

@@ -44,6 +44,9 @@ final class PartitionRows {
     /** From this offset on, the table knows every key that was written or deleted. */
     private long completeFrom;
 
+    /** Before this position, the table may lack a key that a client has, because an unread record has replaced it. */
+    private long resumableAt;
+
     /** Versions below this offset may have been deleted by a tombstone that the table never saw. */
     private long doubtfulBelow;
 
@@ -79,10 +82,15 @@ final class PartitionRows {
     /**
      * Applies batches that were read at {@link #position}.
      *
+     * @param logEnd the last stable offset at the time of that read
      * @param isLate whether the table has been behind for so long that tombstones may have expired
      */
-    void append(List<Read.AbortedTransaction> aborted, ByteBuffer batches, boolean isLate) {
-        if (noteHistory(batches) && isLate && oldest != null) {
+    void append(List<Read.AbortedTransaction> aborted, ByteBuffer batches, long logEnd, boolean isLate) {
+        boolean isCompacted = noteHistory(batches);
+        if (isCompacted) {
+            resumableAt = logEnd;
+        }
+        if (isCompacted && isLate && oldest != null) {
             doubtfulBelow = position.offset();
             audited = null;
         }
@@ -169,20 +177,19 @@ final class PartitionRows {
      * @param logEnd the last stable offset at the time of that read
      */
     void audit(long from, List<Read.AbortedTransaction> aborted, ByteBuffer batches, long logEnd) {
-        int missingBefore = missing.size();
+
         BatchScan scan = new BatchScan(Position.at(from));
         scan.run(aborted, batches, record -> {
             markMissingBelow(record.offset());
             if (audited != null && audited.offset == record.offset()) {
-                audited = audited.next;
+                // Tombstones expire in offset order, so those after one that is still there need no check.
+                audited = audited.isTombstone && audited.offset >= doubtfulBelow ? null : audited.next;
             }
             return audited != null;
         });
         markMissingBelow(scan.position().offset());
         missingUntil = logEnd;
-        if (missing.size() == missingBefore && auditOffset() >= doubtfulBelow) {
-            audited = null; // Tombstones expire in offset order, so the later ones are still there.
-        }
+
         skipToSuspect();
     }
 
@@ -204,7 +211,7 @@ final class PartitionRows {
 
     /** Returns true if the versions are exactly those of the log up to the position. */
     boolean isExact() {
-        return !isInDoubt() && missing.isEmpty();
+        return !isInDoubt() && missing.isEmpty() && position.offset() >= resumableAt;
     }
 
     private void removeMissing() {
@@ -252,6 +259,9 @@ final class PartitionRows {
             missing.remove(version);
         }
         tombstones -= version.isTombstone ? 1 : 0;
+        // A dead version in the old generation would keep its young neighbours alive.
+        version.previous = null;
+        version.next = null;
     }
 
     /** Frees the versions at once, although a read in flight still refers to this object. */

@@ -41,8 +41,10 @@ final class Rows {
     /** Sets or removes the version of a key in one partition, and returns the one that was there. */
     @Nullable
     Version replace(byte[] key, int partition, @Nullable Version added) {
-        // The map would keep the array of the first key, so the entry is replaced too.
-        Version before = current.remove(key);
+        Version before = added == null ? current.get(key) : current.put(key, added);
+        if (added != null && before != null) {
+            added.key = before.key;
+        }
         hidingTombstones -= hashIfHiding(before);
         Version replaced = null;
         Version first = added;
@@ -60,8 +62,10 @@ final class Rows {
             }
             version = following;
         }
-        if (first != null) {
-            current.put(first.key, first);
+        if (first == null) {
+            current.remove(key);
+        } else if (!first.equals(added)) {
+            current.put(key, first);
         }
         hidingTombstones += hashIfHiding(first);
         charge((added == null ? 0 : added.heapBytes()) - (replaced == null ? 0 : replaced.heapBytes()));

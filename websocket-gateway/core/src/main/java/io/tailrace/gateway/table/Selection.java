@@ -86,7 +86,10 @@ final class Selection {
         if (cursor instanceof Cursor.Round it && it.selection() == id && changes.hasAllAfter(it.since())) {
             return finish(out, false, writeChanges(it, out));
         }
-        if (cursor instanceof Cursor.Snapshot it && it.selection() == id) {
+        // A tombstone that a resuming client needs can expire between two pages.
+        if (cursor instanceof Cursor.Snapshot it
+                && it.selection() == id
+                && (it.resumed() == null || table.knowsChangesSince(it.resumed(), viewHash))) {
             return finish(out, false, writeSnapshot(it, out));
         }
         TableToken token = cursor instanceof Cursor.Start it ? it.token() : null;

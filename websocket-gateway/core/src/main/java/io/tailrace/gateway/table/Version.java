@@ -18,7 +18,9 @@ final class Version {
     /** This object, the headers of its two arrays, and its entry in the map of keys. */
     private static final int OVERHEAD_BYTES = 144;
 
-    final byte[] key;
+    /** All versions of a key share one array with the map of keys; see {@link RowKeys}. */
+    byte[] key;
+
     final int partition;
     final long offset;
     final long timestampMs;

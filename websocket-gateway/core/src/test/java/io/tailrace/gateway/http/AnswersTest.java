@@ -18,6 +18,29 @@ import org.junit.jupiter.api.Timeout;
 final class AnswersTest {
 
     @Test
+    void anEventSourceIsToldToRetryWithoutAnErrorStatus() throws Exception {
+        Vertx node = Vertx.vertx();
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            int port = node.createHttpServer()
+                    .requestHandler(request -> Answers.retryLater(request, 2_000, "starting"))
+                    .listen(0, "127.0.0.1")
+                    .await()
+                    .actualPort();
+            HttpRequest.Builder request =
+                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/v1/topics/t/records"));
+            assertThat(client.send(request.build(), HttpResponse.BodyHandlers.ofString())
+                            .statusCode())
+                    .isEqualTo(503);
+            HttpResponse<String> stream = client.send(
+                    request.header("accept", "text/event-stream").build(), HttpResponse.BodyHandlers.ofString());
+            assertThat(stream.statusCode()).isEqualTo(200);
+            assertThat(stream.body()).endsWith("retry: 2000\n\n");
+        } finally {
+            node.close().await();
+        }
+    }
+
+    @Test
     void aSecondResponseIsIgnored() throws Exception {
         Vertx vertx = Vertx.vertx();
         Promise<Void> handled = Promise.promise();

@@ -31,13 +31,17 @@ import org.junit.jupiter.api.Test;
 /** Compares the rows of clients with a model of the log, which is compacted and deleted while they read. */
 final class TableModelTest {
     private static final int SEEDS = Integer.getInteger("tailrace.table.seeds", 150);
+    private static final int EXPIRY_DURING_RESUME = 303;
+    private static final int EXPIRY_BEYOND_DOUBT = 6844;
     private static final int PARTITIONS = 3;
     private static final String OPEN = "\"json\":{\"open\":true}";
 
     @Test
     void clientsEndWithTheRowsOfTheLog() {
         int resumes = 0;
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed : IntStream.concat(
+                        IntStream.of(EXPIRY_DURING_RESUME, EXPIRY_BEYOND_DOUBT), IntStream.range(0, SEEDS))
+                .toArray()) {
             World world = new World(seed);
             for (int step = 0; step < 300; step++) {
                 world.step();
@@ -196,7 +200,7 @@ final class TableModelTest {
         void read(int partition) {
             PartitionRows rows = partitions.get(partition);
             rows.startAt(starts[partition]);
-            rows.append(List.of(), batches(partition, rows.position().offset()), true);
+            rows.append(List.of(), batches(partition, rows.position().offset()), ends[partition], true);
         }
 
         private boolean audit(int partition) {

@@ -130,7 +130,11 @@ final class RecordsResource {
         TopicFinder.Found found = shared.topics().find(name, Login.visitor(ctx), AclOperation.READ);
         TopicImage topic = found.topic();
         if (topic == null) {
-            Answers.error(response, found.error(), found.text(name));
+            if (found.error() == ErrorCode.UNAVAILABLE) {
+                Answers.retryLater(ctx.request(), 1_000, found.text(name));
+            } else {
+                Answers.error(response, found.error(), found.text(name));
+            }
             return;
         }
 
@@ -234,24 +238,13 @@ final class RecordsResource {
         retryLater(ctx);
     }
 
-    /** Refuses a stream. An EventSource gets an empty one, because it gives up after any error status. */
     private static void retryLater(RoutingContext ctx) {
         HttpServerResponse response = ctx.response();
         long delayMs = ThreadLocalRandom.current().nextLong(MIN_RETRY_MS, MAX_RETRY_MS);
         if (ctx.request().version() != HttpVersion.HTTP_2) {
             response.putHeader("connection", "close");
         }
-        if (String.valueOf(ctx.request().getHeader("accept")).contains("text/event-stream")) {
-            response.putHeader("content-type", "text/event-stream")
-                    .putHeader("cache-control", "no-store")
-                    .end(": " + GatewayMemory.FULL + "\nretry: " + delayMs + "\n\n")
-                    .onFailure(lost -> {});
-        } else {
-            Answers.error(
-                    response.putHeader("retry-after", Long.toString(delayMs / 1000)),
-                    ErrorCode.UNAVAILABLE,
-                    GatewayMemory.FULL);
-        }
+        Answers.retryLater(ctx.request(), delayMs, GatewayMemory.FULL);
     }
 
     private static String lastEventId(RoutingContext ctx) {
