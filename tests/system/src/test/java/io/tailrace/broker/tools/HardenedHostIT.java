@@ -81,6 +81,13 @@ final class HardenedHostIT {
         assertThat(consumed.printed()).contains("in snappy", "in zstd");
         assertThat(outside.resolve("cache/tailrace")).isDirectoryNotContaining("glob:**.so");
 
+        Installation.Result byKafkasTool = installation.type(
+                "XDG_CACHE_HOME=\"$PWD/../cache\" KAFKA_OPTS=-Djava.io.tmpdir=/dev/null bin/kafka-console-consumer.sh"
+                        + " --include 'snappy|lz4|zstd' --from-beginning --max-messages 3 --bootstrap-server "
+                        + address,
+                "");
+        assertThat(byKafkasTool.printed()).contains("in snappy", "in lz4", "in zstd");
+
         Installation.Result failed = installation.type(
                 "unset TMPDIR CACHE_DIRECTORY; XDG_CACHE_HOME=/dev/null JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=/dev/null"
                         + " bin/tailrace consume zstd --end -s " + address,

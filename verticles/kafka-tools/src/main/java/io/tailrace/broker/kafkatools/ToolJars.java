@@ -26,12 +26,14 @@ final class ToolJars {
     private static final String LAST_JAR_PREFIX = "slf4j-simple-";
 
     private final Path home;
+    private final Path built;
 
     ToolJars(Path home) {
         this.home = home;
+        this.built = Files.exists(home.resolve("tailrace.jar")) ? home : home.resolve("verticles/target");
     }
 
-    /** Returns an isolated class loader for a tool. As in Kafka's scripts, {@code CLASSPATH} comes last. */
+    /** Returns an isolated class loader for a tool. As in Kafka's scripts, {@code CLASSPATH} follows its jars. */
     ClassLoader loader(KafkaTool.Jars wanted) throws IOException, InterruptedException {
         Map<String, Path> jars = new TreeMap<>();
         for (KafkaTool.Jars some : KafkaTool.Jars.values()) {
@@ -47,15 +49,18 @@ final class ToolJars {
                 all.add(Path.of(entry));
             }
         }
+        // The codecs are large, so the tools share those of the broker.
+        jars(built.resolve("lib")).stream()
+                .filter(jar -> jar.getFileName().toString().matches("(lz4-java|snappy-java|zstd-jni)-.*"))
+                .forEach(all::add);
         return new URLClassLoader("kafka-tools", urls(all), ClassLoader.getPlatformClassLoader());
     }
 
     private List<Path> present(KafkaTool.Jars some) throws IOException, InterruptedException {
-        Path built = Files.exists(home.resolve("tailrace.jar")) ? home : home.resolve("verticles/target");
         Path folder = built.resolve(some.folder);
         List<Path> jars = jars(folder);
         if (!isComplete(jars)) {
-            fetch(some, built);
+            fetch(some);
             jars = jars(folder);
         }
         return jars;
@@ -65,7 +70,7 @@ final class ToolJars {
         return jars.stream().anyMatch(jar -> jar.getFileName().toString().startsWith(LAST_JAR_PREFIX));
     }
 
-    private void fetch(KafkaTool.Jars some, Path built) throws IOException, InterruptedException {
+    private void fetch(KafkaTool.Jars some) throws IOException, InterruptedException {
         if (!Files.exists(home.resolve("pom.xml"))) {
             throw new UsageException("this installation has no jars for this tool in " + built.resolve(some.folder)
                     + ". Run the same script of Apache Kafka's own distribution, or copy the folder verticles/target/"
