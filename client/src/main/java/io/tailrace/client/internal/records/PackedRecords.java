@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.records;
 
+import io.tailrace.protocol.record.Codecs;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
@@ -160,7 +162,10 @@ public final class PackedRecords {
             endBatch();
         } else if (next.isTransactional() && abortedProducers.contains(next.producerId())) {
             endBatch();
-        } else {
+        } else if (Codecs.loadFailure(next.compressionType()) != null) {
+ batch = null; // the batch is intact, so it must not be skipped
+ throw new KafkaException("the client cannot load the library of " + next.compressionType().name + "; it needs a temporary directory that is writable and not mounted noexec");
+} else {
             origin = new RawRecords.Origin(
                     partition,
                     next.timestampType(),
