@@ -7,6 +7,7 @@ import io.smallrye.mutiny.subscription.UniSubscriber;
 import io.smallrye.mutiny.subscription.UniSubscription;
 import io.tailrace.client.internal.produce.SendTimeoutException;
 import io.tailrace.client.internal.records.RawRecord;
+import io.tailrace.client.internal.runtime.BlockingCaller;
 import io.tailrace.client.internal.runtime.Traces;
 import java.time.Duration;
 import java.util.List;
@@ -38,6 +39,7 @@ final class Call implements UniSubscriber<Object> {
     private final io.smallrye.mutiny.Context subscriberContext = io.smallrye.mutiny.Context.empty();
     private Traces.@Nullable Work span;
     private @Nullable Cancellable decoding;
+    private @Nullable BlockingCaller blockingCaller;
     private long timer = -1;
     private boolean isDecoded;
     private boolean isSubscribed;
@@ -128,8 +130,10 @@ final class Call implements UniSubscriber<Object> {
     }
 
     <T> void runBlocking(BlockingWork<? super T> work, T input) {
+        BlockingCaller caller = new BlockingCaller(span == null ? records.user() : span.context());
+        blockingCaller = caller;
         CallThreads.start(() -> {
-            Runnable undo = span == null ? () -> {} : records.bridge().actFor(span.context());
+            Runnable undo = records.bridge().register(caller);
             Throwable failure = null;
             try {
                 Runnable closeScope = openScope();
@@ -201,7 +205,8 @@ final class Call implements UniSubscriber<Object> {
     private void timedOut(Duration limit) {
         if (isCancellable()) {
             cancellation = RecordWork.timedOut(limit);
-            if (records.bridge().cancel(this::stopWork) > limit.toNanos() / 10) {
+            long blockedNanos = blockingCaller == null ? 0 : blockingCaller.sendWaitNanos();
+            if (Math.max(blockedNanos, records.bridge().cancel(this::stopWork)) > limit.toNanos() / 10) {
                 cancellation = new SendTimeoutException(
                         "the work was still waiting for a send after " + limit.toMillis() + " ms", null);
             }
@@ -255,6 +260,10 @@ final class Call implements UniSubscriber<Object> {
         hasEnded = true;
         // Interrupted work may return normally without having finished.
         Throwable failure = cancellation == null ? result : cancellation;
+        if (blockingCaller != null && cancellation instanceof SendTimeoutException) {
+            // The next attempt sends it again. An earlier cancellation would strand a thread that ignores interrupts.
+            blockingCaller.cancelSend();
+        }
         if (timer >= 0) {
             records.user().owner().cancelTimer(timer);
         }

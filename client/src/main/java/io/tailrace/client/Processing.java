@@ -249,7 +249,7 @@ public final class Processing<K, V> {
      * Cancels a call of the work that takes longer, and passes a {@link org.apache.kafka.common.errors.TimeoutException} to the {@linkplain
      * #onFailure failure rule}. By default there is no limit. In transactions the default is the producer's transaction timeout, and the
      * time starts again with each completed send. A call that times out because it waits for a send in an outage is
-     * repeated, and does not reach the rule. {@link BlockingWork} is interrupted, and always reaches the rule when it has returned.
+     * repeated, and does not reach the rule. {@link BlockingWork} is interrupted, and its key waits until it has returned.
      */
     public Processing<K, V> withTimeout(Duration timeout) {
         requirePositive("withTimeout", timeout);

@@ -6,6 +6,7 @@ import io.smallrye.mutiny.infrastructure.Infrastructure;
 import io.smallrye.mutiny.operators.AbstractUni;
 import io.smallrye.mutiny.subscription.UniSubscriber;
 import io.smallrye.mutiny.subscription.UniSubscription;
+import io.tailrace.client.internal.runtime.BlockingCaller;
 import io.tailrace.client.internal.runtime.Bridge;
 import io.vertx.core.Context;
 import java.util.ArrayList;
@@ -52,6 +53,7 @@ public final class SendQueue<K, V> {
                     return;
                 }
                 encoded.setReceipt(sent);
+                bridge.sendStarted(sent);
                 arrived.add(encoded);
             }
         });
@@ -78,7 +80,7 @@ public final class SendQueue<K, V> {
         }
     }
 
-    private final class Sent implements Outgoing.Receipt, UniSubscription {
+    private final class Sent implements Outgoing.Receipt, UniSubscription, BlockingCaller.Send {
 
         private final Context caller;
         private final long startNanos = System.nanoTime();
@@ -132,6 +134,11 @@ public final class SendQueue<K, V> {
                 bridge.sendCancelled(System.nanoTime() - startNanos);
             }
             subscriber = null;
+        }
+
+        @Override
+        public long waitNanos() {
+            return subscriber == null ? 0 : System.nanoTime() - startNanos;
         }
 
         @Override

@@ -163,9 +163,10 @@ public final class PackedRecords {
         } else if (next.isTransactional() && abortedProducers.contains(next.producerId())) {
             endBatch();
         } else if (Codecs.loadFailure(next.compressionType()) != null) {
- batch = null; // the batch is intact, so it must not be skipped
- throw new KafkaException("the client cannot load the library of " + next.compressionType().name + "; it needs a temporary directory that is writable and not mounted noexec");
-} else {
+            batch = null; // the batch is intact, so it must not be skipped
+            throw new KafkaException("the client cannot load the library of " + next.compressionType().name
+                    + "; it needs a temporary directory that is writable and not mounted noexec");
+        } else {
             origin = new RawRecords.Origin(
                     partition,
                     next.timestampType(),

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns futures on the client's context into {@code Uni}s on the subscriber's context. Subscribers without a context get results
@@ -24,7 +25,7 @@ public final class Bridge {
     private final Context own;
     private final Context forOthers;
     private final Traces traces;
-    private final Map<Thread, Context> blockingCallers = new ConcurrentHashMap<>();
+    private final Map<Thread, BlockingCaller> blockingCallers = new ConcurrentHashMap<>();
     private volatile CancelledSend lastCancelled = new CancelledSend(0);
 
     public Bridge(VertxInternals vertx) {
@@ -48,13 +49,26 @@ public final class Bridge {
         if (current != null) {
             return current;
         }
-        return blockingCallers.isEmpty() ? forOthers : blockingCallers.getOrDefault(Thread.currentThread(), forOthers);
+        BlockingCaller blocking = blockingCaller();
+        return blocking == null ? forOthers : blocking.context;
     }
 
-    /** Makes this context the {@link #caller} of the current thread, so that its sends continue that trace. Returns the undo. */
-    public Runnable actFor(Context context) {
+    private @Nullable BlockingCaller blockingCaller() {
+        return blockingCallers.isEmpty() ? null : blockingCallers.get(Thread.currentThread());
+    }
+
+    /** Notes that the current thread has subscribed to a send. */
+    public void sendStarted(BlockingCaller.Send send) {
+        BlockingCaller blocking = blockingCaller();
+        if (blocking != null) {
+            blocking.latestSend = send;
+        }
+    }
+
+    /** Registers the current thread as this caller, and returns the task that undoes that. */
+    public Runnable register(BlockingCaller caller) {
         Thread thread = Thread.currentThread();
-        blockingCallers.put(thread, context);
+        blockingCallers.put(thread, caller);
         return () -> blockingCallers.remove(thread);
     }
 

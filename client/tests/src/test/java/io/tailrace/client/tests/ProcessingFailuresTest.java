@@ -71,6 +71,19 @@ class ProcessingFailuresTest extends InMemoryFixture {
         awaitBills();
     }
 
+    @Test
+    @Tag("cluster")
+    void blockingWorkThatAwaitsASendOutlastsItsOwnTimeout() {
+        write("pen");
+
+        run(consumer.process(group, orders)
+                .blocking(order -> billInAnOutage(order.value()).await().indefinitely())
+                .withTimeout(Duration.ofSeconds(1))
+                .onFailure(deadLetter(dead)));
+
+        awaitBills();
+    }
+
     private void awaitBills() {
         await(() -> broker.committed(group).containsValue(1L));
         assertThat(values("bills")).contains("pen");
