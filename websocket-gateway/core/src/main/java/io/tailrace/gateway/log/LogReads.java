@@ -30,6 +30,7 @@ import io.tailrace.log.LogSlice;
 import io.tailrace.log.keys.KeyQuery;
 import io.tailrace.protocol.record.IntactBatches;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
@@ -91,6 +92,16 @@ public final class LogReads {
 
     /** How long a lagging subscriber waits for a key index that is catching up, before it scans the log instead. */
     private static final long INDEX_WAIT_MS = 1_000;
+
+    /** With this many look-ups of offsets in flight, further ones wait for a later task, and equal ones become one. */
+    private static final int MAX_UNSHARED_LOOKUPS = 256;
+
+    private record Lookup(PartitionKey partition, long timestamp) {}
+
+    /** The look-ups that have not started. Only these can be shared, because a running one may return an older end. */
+    private final Map<Lookup, Future<SubscriptionEvent<Buffer>>> queuedLookups = new HashMap<>();
+
+    private int lookupsInFlight;
 
     private final LogShards logs;
     private final MetadataView metadata;
@@ -468,8 +479,24 @@ public final class LogReads {
     }
 
     private Future<SubscriptionEvent<Buffer>> offset(PartitionKey partition, long timestamp) {
+        if (lookupsInFlight < MAX_UNSHARED_LOOKUPS) {
+            return askOffset(partition, timestamp);
+        }
+        return queuedLookups.computeIfAbsent(new Lookup(partition, timestamp), lookup -> {
+            Promise<SubscriptionEvent<Buffer>> found = Promise.promise();
+            later.execute(() -> {
+                queuedLookups.remove(lookup);
+                askOffset(partition, timestamp).onComplete(found);
+            });
+            return found.future();
+        });
+    }
+
+    private Future<SubscriptionEvent<Buffer>> askOffset(PartitionKey partition, long timestamp) {
+        lookupsInFlight++;
         ListOffsets.Part part = new ListOffsets.Part(partition, NO_LEADER_EPOCH, timestamp);
         return logs.ask(partition, new ListOffsets(Isolation.READ_COMMITTED, List.of(part)))
+                .andThen(done -> lookupsInFlight--)
                 .map(reply -> reply.results().get(0))
                 .compose(result -> {
                     if (result.error() != Errors.NONE) {
