@@ -320,7 +320,7 @@ export interface Connection extends Gateway, Disposable {
    * If the token is another user's, all pending calls fail with "user-changed", and hooks start again with empty views.
    */
   refreshToken(token?: ConnectOptions['token']): Promise<void>;
-  /** Fails all pending and later calls with "logged-out", and empties the views of hooks. `refreshToken` logs in again. */
+  /** Fails all pending and later calls with "logged-out", and empties the views of hooks. `refreshToken` logs in again. A record that was already sent may still be stored. */
   logout(): void;
   close(): void;
 }

@@ -21,6 +21,7 @@ public final class SystemTopics {
     public static final long REVOCATIONS_RETENTION_MS = 25 * 3_600_000L;
 
     private static final long MIN_AUDIT_RETENTION_MS = 24 * 3_600_000L;
+    private static final int MIN_REVOCATION_BYTES = 65_536;
     private static final String POLICY = TopicConfig.CLEANUP_POLICY_CONFIG;
 
     /** @param isSafe tests a value; the empty one stands for the nodes' default, which can change at any time */
@@ -71,6 +72,10 @@ public final class SystemTopics {
                         exactly(POLICY, "delete"),
                         exactly(TopicConfig.RETENTION_BYTES_CONFIG, "-1"),
                         retention(REVOCATIONS_RETENTION_MS),
+                        orDefault(new Rule(
+                                TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
+                                "at least " + MIN_REVOCATION_BYTES,
+                                it -> !it.isEmpty() && Long.parseLong(it) >= MIN_REVOCATION_BYTES)),
                         orDefault(exactly(PROTECTION_KEY, "true")));
             case AUDIT ->
                 List.of(

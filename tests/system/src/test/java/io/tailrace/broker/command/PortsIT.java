@@ -11,6 +11,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigLoader;
+import io.tailrace.broker.gateway.PollingClient;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.broker.gateway.TokenRulesIT;
 import io.tailrace.schemas.registry.RegistryApi;
@@ -140,6 +141,11 @@ final class PortsIT {
             checkProbes(web, protection.http);
             checkReadWriteAndAdminister(web, registry, protection.http);
             checkWebSockets(web.replace("http:", "ws:"), protection.http);
+            if (protection.http == Result.ASKED_TO_LOG_IN) {
+                PollingClient page = new PollingClient(List.of(node.ports().get(Broker.HTTP)));
+                page.send("{'type':'hello'}");
+                assertThat(page.next("close").getInteger("close")).isEqualTo(4401);
+            }
             if (protection.http == Result.CLOSED || protection.http == Result.ASKED_TO_LOG_IN) {
                 List<String> ofRegistry = new RegistryApi(null, 0, () -> "").routes();
                 checkRefused(web, routes, protection.http);
@@ -196,10 +202,13 @@ final class PortsIT {
         for (String route : routes) {
             String[] words = route.split(" ", 2);
             // A polling client logs in with its first frame, as on a WebSocket.
-            boolean logsInLater = result == Result.ASKED_TO_LOG_IN && words[1].equals("/v1/socket");
+            boolean isPolling = words[1].equals("/v1/socket");
+            boolean logsInLater = isPolling && result == Result.ASKED_TO_LOG_IN;
             if (!logsInLater && !PUBLIC.matcher(words[1]).matches()) {
-                HttpResponse<String> response =
-                        send(words[0], port + words[1].replaceAll(":\\w+|\\*|\\{\\w*}", "1"), "");
+                HttpResponse<String> response = send(
+                        words[0],
+                        port + words[1].replaceAll(":\\w+|\\*|\\{\\w*}", "1") + (isPolling ? "?op=open" : ""),
+                        "");
                 assertThat(response.statusCode()).as(route).isEqualTo(status(result));
                 if (result == Result.CLOSED && !words[0].equals("HEAD")) {
                     assertThat(response.body()).as(route).contains(SETTING);

@@ -121,6 +121,8 @@ final class OwnStateIT {
             }
             assertThatThrownBy(() -> alter(admin, REVOCATIONS, "retention.ms", ""))
                     .hasMessageContaining("at least");
+            assertThatThrownBy(() -> alter(admin, REVOCATIONS, "max.message.bytes", "10"))
+                    .hasMessageContaining("at least");
             assertThatThrownBy(() -> alter(admin, SCHEMAS, "cleanup.policy", ""))
                     .hasMessageContaining(PROTECTION_KEY);
             assertThatThrownBy(() -> alter(admin, REVOCATIONS, PROTECTION_KEY, "false"))

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Queue;
 
 /** A long-polling connection that sends each request to the next of its nodes. */
-final class PollingClient {
+public final class PollingClient {
     private final List<Integer> ports;
     private final String secret;
     private final Queue<JsonObject> frames = new ArrayDeque<>();
@@ -19,7 +19,7 @@ final class PollingClient {
     private int polls;
     private int sends;
 
-    PollingClient(List<Integer> ports) throws Exception {
+    public PollingClient(List<Integer> ports) throws Exception {
         this.ports = ports;
         this.secret = json(post("op=open", "")).getString("connection");
     }
@@ -38,7 +38,7 @@ final class PollingClient {
     }
 
     /** Sends frames that are written with single quotes. */
-    void send(String... texts) throws Exception {
+    public void send(String... texts) throws Exception {
         assertThat(json(post(
                         "op=send&n=" + sends++,
                         secret + "\n" + String.join("\n", texts).replace('\'', '"'))))
@@ -46,7 +46,7 @@ final class PollingClient {
     }
 
     /** Returns the next frame of this type. The close status comes as a frame of the type "close". */
-    JsonObject next(String type) throws Exception {
+    public JsonObject next(String type) throws Exception {
         while (true) {
             JsonObject frame = frames.poll();
             if (frame == null) {

@@ -29,7 +29,7 @@ record MetricsResource(LoopDependencies shared, Supplier<Future<String>> scrape)
                     "text/plain; version=0.0.4; charset=utf-8",
                     () -> scrape.get().map(Buffer::buffer));
         } else {
-            Answers.refuse(ctx, "not allowed on the cluster");
+            Answers.refuse(ctx, "not allowed on the cluster: metrics need an ACL that allows describe on it");
         }
     }
 }
