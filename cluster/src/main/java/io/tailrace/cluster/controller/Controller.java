@@ -80,6 +80,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     private final ControllerConfig config;
     private final Decisions decisions;
     private final Outbox outbox = new Outbox();
+    private final PendingElections elections = new PendingElections();
     private State state = State.FOLLOWING;
     private long term;
 
@@ -150,7 +151,11 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             drafted = draft.image();
             outbox.add(draft.units());
         }
-        outbox.add(new Answer(it.requestId(), reply));
+        if (reply instanceof ControllerReply.LeadersElected elected) {
+            elections.add(it.requestId(), elected, drafted);
+        } else {
+            outbox.add(new Answer(it.requestId(), reply));
+        }
         flush(effects);
     }
 
@@ -274,6 +279,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     }
 
     private void flush(List<ControllerEffect> effects) {
+        elections.removeEnded(drafted).forEach(outbox::add);
         if (outbox.isIdle()) {
             reply(outbox.answersInFront(), effects);
             outbox.nextEntry().ifPresent(entry -> effects.add(new Append(term, entry)));
@@ -296,6 +302,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     }
 
     private void abandon(String why, List<ControllerEffect> effects) {
+        elections.clear().forEach(requestId -> refuse(requestId, Errors.NOT_CONTROLLER, why, effects));
         for (Answer answer : outbox.clear()) {
             refuse(answer.requestId(), Errors.NOT_CONTROLLER, why, effects);
         }

@@ -73,6 +73,7 @@ final class Decisions {
     private final MoveMeter meter;
     private final StoppingNodes stopping;
     private final Demotions demotions;
+    private final Handovers handovers;
     private long term;
 
     Decisions(ControllerConfig config, ConfigPolicy policy) {
@@ -83,20 +84,21 @@ final class Decisions {
         topics = new TopicChanges(config, names, creation);
         configs = new ConfigAlterations(checks);
         sessions = new Sessions(config.liveness());
-        ElectionConfig electionConfig = new ElectionConfig(policy, sessions::wasHeard);
+        ElectionConfig electionConfig = new ElectionConfig(policy, sessions::wasHeard, image -> config.features().containsKey(Handovers.FEATURE) && features.isNotRuledOut(Handovers.FEATURE, image));
         ReplicaIndex index = new ReplicaIndex();
         moves = new NodeMoves(electionConfig, index);
+        handovers = new Handovers(electionConfig, index);
         reassignments = new ReassignmentChanges(electionConfig);
         loads = new NodeLoads(index, config.scaling().diskMaxPercent());
         slowCopies = new SlowCopies(loads);
         meter = new MoveMeter(index, loads);
         stopping = new StoppingNodes(config, moves, index, reassignments, loads);
         demotions = new Demotions(config.liveness().demotes(), sessions, moves, stopping);
-        heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, demotions, new HotLeaders(config, loads));
+        heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, demotions, new HotLeaders(config, loads, moves), handovers);
         scaling = new ScalingStates(config, sessions, index, reassignments);
         brokers = new BrokerChanges(config, sessions, moves, heartbeats, scaling);
         failures = new ReplicaFailures(electionConfig);
-        isrs = new IsrChanges(electionConfig, failures);
+        isrs = new IsrChanges(electionConfig, failures, handovers);
         elections = new Elections(electionConfig);
         internalTopics = new InternalTopicSafeguards(config.internalTopics(), moves);
         replicas = new ReplicaMoves(config, index, reassignments, moves, loads, stopping);
@@ -116,6 +118,7 @@ final class Decisions {
         sessions.begin(image.brokers().values(), nowMs);
         loads.begin(image);
         stopping.begin();
+        handovers.begin();
         features.begin();
     }
 
@@ -150,6 +153,7 @@ final class Decisions {
         moves.keepUp(draft.image());
         heartbeats.tick(nowMs, draft);
         demotions.tick(grantsLeases(draft.image()), nowMs, draft);
+        handovers.expire(nowMs, draft);
         scaling.tick(nowMs, draft);
         internalTopics.proceed(draft);
         replicas.proceed(draft);

@@ -30,6 +30,7 @@ import java.util.stream.Stream;
  * </ul>
  *
  * <p>The node's roles move only after it has seen its demotion, and so acknowledges only committed records.
+ * Its leaderships move by {@link Handovers}.
  *
  * <p>One node is demoted at a time. Its demotion ends when it has been healthy for {@link #PERIOD_MS}, when it is
  * fenced, or while another node waits to stop and so needs its replicas.
@@ -114,7 +115,8 @@ final class Demotions {
             sinceMs = nowMs - PERIOD_MS;
             draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(Demotion.KEY))));
         } else if (sessions.hasApplied(node, demotedVersion)) {
-            moves.demote(node, draft); // at each check, because new topics and elections may give it roles
+            List<Integer> cutOff = nodes.stream().filter(it -> isUnreachable(node, it) && isUnreachable(it, node)).toList();
+            moves.demote(node, cutOff, draft); // at each check, because new topics and elections may give it roles
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.TopicConfig;
 
@@ -22,9 +23,14 @@ final class ElectionConfig {
 
     private final ConfigPolicy policy;
     private final IntPredicate heard;
+    private final Predicate<ClusterImage> handsOver;
 
-    /** @param heard tests whether a node has contacted this controller */
-    ElectionConfig(ConfigPolicy policy, IntPredicate heard) {
+    /**
+     * @param heard tests whether a node has contacted this controller
+     * @param handsOver tests whether all nodes support {@link Handovers}
+     */
+    ElectionConfig(ConfigPolicy policy, IntPredicate heard, Predicate<ClusterImage> handsOver) {
+        this.handsOver = handsOver;
         this.policy = policy;
         this.heard = heard;
     }
@@ -50,7 +56,12 @@ final class ElectionConfig {
                 Integer.parseInt(value(topic, image, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1")),
                 Boolean.parseBoolean(value(topic, image, TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "false")),
                 LeaderRacks.of(topic.configs(), image),
-                heard);
+                heard,
+                handsOver(image));
+    }
+
+    boolean handsOver(ClusterImage image) {
+        return handsOver.test(image);
     }
 
     private String value(TopicImage topic, ClusterImage image, String key, String last) {

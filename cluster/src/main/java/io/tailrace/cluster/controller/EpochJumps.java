@@ -67,7 +67,8 @@ final class EpochJumps {
                 it.leader(),
                 epoch + 1,
                 it.partitionEpoch() + 1,
-                it.late());
+                it.late(),
+                it.handingOver());
     }
 
     private static ControllerReply refused(Errors error, String message) {

@@ -30,15 +30,17 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>Rejecting a new member raises the partition epoch. This fences delayed copies of the request, so the leader can stop
  * waiting for that replica, which may never return.
  *
- * <p>A leader that is alone in the ISR hands its partition over by naming only its successor. The successor joins and
+ * <p>A leader that is alone in the ISR and lacks records yields by naming only its successor. The successor joins and
  * the leader leaves in one decision, so no election can leave a leader that lacks records in the ISR.
  */
 final class IsrChanges {
 
     private final ElectionConfig electionConfig;
     private final ReplicaFailures failures;
+    private final Handovers handovers;
 
-    IsrChanges(ElectionConfig electionConfig, ReplicaFailures failures) {
+    IsrChanges(ElectionConfig electionConfig, ReplicaFailures failures, Handovers handovers) {
+        this.handovers = handovers;
         this.electionConfig = electionConfig;
         this.failures = failures;
     }
@@ -50,8 +52,8 @@ final class IsrChanges {
         }
         List<AlteredPartition> altered = new ArrayList<>(request.changes().size());
         for (IsrChange change : request.changes()) {
-            Outcome outcome = isHandover(request.nodeId(), change, draft.image())
-                    ? handOver(request, change, draft)
+            Outcome outcome = namesSuccessor(request.nodeId(), change, draft.image())
+                    ? yieldToSuccessor(request, change, draft)
                     : decide(request.nodeId(), change, draft);
             altered.add(
                     new AlteredPartition(change.topicId(), change.partition(), outcome, find(change, draft.image())));
@@ -66,7 +68,7 @@ final class IsrChanges {
                 .map(all -> all.get(change.partition()));
     }
 
-    private static boolean isHandover(int leader, IsrChange change, ClusterImage image) {
+    private static boolean namesSuccessor(int leader, IsrChange change, ClusterImage image) {
         return change.isr().size() == 1
                 && change.isr().getFirst().nodeId() != leader
                 && find(change, image)
@@ -74,7 +76,7 @@ final class IsrChanges {
                         .isPresent();
     }
 
-    private Outcome handOver(AlterPartition request, IsrChange change, Draft draft) {
+    private Outcome yieldToSuccessor(AlterPartition request, IsrChange change, Draft draft) {
         IsrChange expansion = new IsrChange(
                 change.topicId(),
                 change.partition(),
@@ -104,6 +106,10 @@ final class IsrChanges {
                     "Topic '" + topic.get().name() + "' has no partition " + change.partition() + ".");
         }
         PartitionImage before = found.get();
+        if (change.resigns()) {
+            return epochDefect(leader, change, before)
+                    .orElseGet(() -> draft.emit(handovers.complete(topic.get(), before, image)));
+        }
         Optional<Outcome> defect = epochDefect(leader, change, before).or(() -> isrDefect(change, before, image));
         if (defect.isPresent()) {
             if (defect.get().error() == Errors.INELIGIBLE_REPLICA && addsIneligible(change, before, image)) {
@@ -159,7 +165,8 @@ final class IsrChanges {
                             + now.leader() + ".");
         }
         for (IsrMember member : change.isr()) {
-            if (!isEligible(member, image)) {
+            boolean isHandingOver = now.handingOver() && member.nodeId() == now.leader();
+            if (!isHandingOver && !isEligible(member, image)) {
                 return refused(
                         Errors.INELIGIBLE_REPLICA,
                         "Node " + member.nodeId() + " with broker epoch " + member.brokerEpoch()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.ArrayList;
@@ -46,11 +47,12 @@ final class Leadership {
      * @param uncleanAllowed the topic's {@code unclean.leader.election.enable}
      * @param heard tests whether a node has contacted this controller. An active node that has not may have died together
      *     with the previous controller
+     * @param handsOver true if a running leader is replaced only after it has resigned ({@link Handovers})
      */
-    record Rules(IntPredicate active, int minInSync, boolean uncleanAllowed, LeaderRacks racks, IntPredicate heard) {
+    record Rules(IntPredicate active, int minInSync, boolean uncleanAllowed, LeaderRacks racks, IntPredicate heard, boolean handsOver) {
 
         Rules(IntPredicate active, int minInSync, boolean uncleanAllowed) {
-            this(active, minInSync, uncleanAllowed, LeaderRacks.NONE, any -> true);
+            this(active, minInSync, uncleanAllowed, LeaderRacks.NONE, any -> true, false);
         }
 
         /** A partition without a leader waits for a node that is known to run, because an election ends its ELR. */
@@ -59,11 +61,24 @@ final class Leadership {
         }
 
         Rules without(int node) {
-            return new Rules(it -> it != node && active.test(it), minInSync, uncleanAllowed, racks, heard);
+            return new Rules(it -> it != node && active.test(it), minInSync, uncleanAllowed, racks, heard, handsOver);
         }
 
         Rules withUnclean() {
-            return new Rules(active, minInSync, true, racks, heard);
+            return new Rules(active, minInSync, true, racks, heard, handsOver);
+        }
+
+        Rules with(int node) {
+            return new Rules(it -> it == node || active.test(it), minInSync, uncleanAllowed, racks, heard, handsOver);
+        }
+
+        Rules withoutHandover() {
+            return new Rules(active, minInSync, uncleanAllowed, racks, heard, false);
+        }
+
+        /** Returns true if a planned move must wait until the partition's leader has resigned. */
+        boolean awaitsLeader(PartitionImage partition) {
+            return handsOver && (partition.handingOver() || active.test(partition.leader()));
         }
     }
 
@@ -135,21 +150,49 @@ final class Leadership {
                 : Optional.empty();
     }
 
+    /** Takes a demoted node out of the ISR if that can spare it, and otherwise only replaces it as the leader. */
+    static Optional<PartitionImage> demoted(PartitionImage before, int node, Rules rules) {
+        if (before.isr().contains(node) && Demotion.canSpare(before, node, rules.minInSync())) {
+            return without(before, node, false, rules);
+        }
+        if (before.leader() != node) {
+            return Optional.empty();
+        }
+        int successor = first(rules.racks().sorted(before.replicas()), before.isr(), rules.without(node).active());
+        return successor == PartitionImage.NO_LEADER ? Optional.empty() : changed(before, before.withLeader(successor));
+    }
+
+    /**
+     * Returns the first step of a planned change. That is the start of a handover if the change replaces a running leader
+     * with an in-sync follower, and otherwise the change itself. Returns empty if the handover has already begun.
+     */
+    static Optional<PartitionImage> planned(PartitionImage before, PartitionImage after, Rules rules) {
+        return after.leader() != before.leader() && before.isr().contains(after.leader()) && rules.awaitsLeader(before)
+                ? changed(before, before.withHandingOver(true))
+                : Optional.of(after);
+    }
+
     /** Elects any active replica, eligible or not; empty if there is none. Call this only for a partition without a leader. */
     static Optional<PartitionImage> unclean(PartitionImage before, Rules rules) {
         return with(before, rules.withUnclean());
     }
 
     /**
-     * Applies a new ISR and its consequences: completes a reassignment, updates the ELR and elects a leader. The epochs
-     * are unchanged; see {@link PartitionImage#after}.
+     * Applies a new ISR and its consequences: completes a reassignment, updates the ELR and elects a leader. A
+     * reassignment that removes a running leader begins a handover instead. The epochs are unchanged;
+     * see {@link PartitionImage#after}.
      *
      * @param wantedIsr a subset of the replicas; may be empty
      * @param crashed nodes that may have lost records
      */
-    static PartitionImage next(PartitionImage before, List<Integer> wantedIsr, Set<Integer> crashed, Rules rules) {
+    static PartitionImage next(PartitionImage before, List<Integer> wantedIsr, Set<Integer> crashed, Rules given) {
         List<Integer> wanted = minus(wantedIsr, crashed);
+        boolean keepsLeader = wanted.contains(before.leader()) && given.awaitsLeader(before);
+        Rules rules = keepsLeader ? given.with(before.leader()) : given; // a stopping leader is no longer active
         PartitionImage placed = reassigned(before, wanted);
+        if (keepsLeader && !placed.replicas().contains(before.leader())) {
+            placed = before.withHandingOver(true);
+        }
         List<Integer> replicas = placed.replicas();
         List<Integer> eligible = intersect(union(before.isr(), before.elr()), replicas);
         List<Integer> trusted = eligible.stream()

@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
  * <pre>
  * node is    | silent for a session | heartbeat            | wants to be fenced | wants to shut down
  * fenced     | its leaders move     | caught up: unfenced  | -                  | may stop
- * active     | fenced               | -                    | fenced             | leaving: its leaders move; may stop at once if all nodes stop
+ * active     | fenced               | -                    | fenced             | leaving: it hands over; may stop at once if all nodes stop
  * leaving    | fenced               | -                    | fenced             | fenced, and may stop, when all others have seen the move
  * </pre>
  *
@@ -40,6 +40,7 @@ final class NodeHeartbeats {
     private final StoppingNodes stopping;
     private final Demotions demotions;
     private final HotLeaders hotLeaders;
+    private final Handovers handovers;
     private long rebalancedMs = Long.MIN_VALUE;
 
     NodeHeartbeats(
@@ -48,7 +49,9 @@ final class NodeHeartbeats {
             NodeMoves moves,
             StoppingNodes stopping,
             Demotions demotions,
-            HotLeaders hotLeaders) {
+            HotLeaders hotLeaders,
+            Handovers handovers) {
+        this.handovers = handovers;
         this.config = config;
         this.sessions = sessions;
         this.moves = moves;
@@ -114,7 +117,11 @@ final class NodeHeartbeats {
         }
         if (!broker.leaving()) {
             mustFit(draft.emit(new BrokerLeaving(broker.id(), broker.epoch())));
-            moves.departed(broker.id(), false, draft);
+            moves.leaving(broker.id(), draft);
+        }
+        handovers.expire(nowMs, draft);
+        if (handovers.awaits(broker.id(), draft.image())) {
+            return false;
         }
         long version = sessions.leavingVersion(broker.id(), draft.image().version());
         boolean seen = draft.image().brokers().values().stream()

@@ -58,7 +58,7 @@ public final class NodeMoves {
      * scans all topics, because only the controller has an index of replicas by node.
      */
     public static List<TopicPartition> needing(int node, ClusterImage image, ConfigPolicy policy, int max) {
-        return needing(node, image.topics().values(), new ElectionConfig(policy, any -> true), image, max);
+        return needing(node, image.topics().values(), new ElectionConfig(policy, any -> true, any -> false), image, max);
     }
 
     private static List<TopicPartition> needing(
@@ -67,9 +67,11 @@ public final class NodeMoves {
         for (TopicImage topic : topics) {
             int minInSync = electionConfig.of(topic, image).minInSync();
             for (PartitionImage it : topic.partitions()) {
+                boolean losesLeader = it.handingOver() && it.leader() != node && !BrokerChanges.isActive(it.leader(), image);
+                int inSync = it.isr().size() - (losesLeader ? 1 : 0);
                 if (it.isr().contains(node)
-                        && it.isr().size() <= it.effectiveMinIsr(minInSync)
-                        && it.isr().size()
+                        && inSync <= it.effectiveMinIsr(minInSync)
+                        && inSync
                                 < it.replicas().size() - it.addingReplicas().size()) {
                     needing.add(new TopicPartition(topic.name(), it.index()));
                     if (needing.size() == max) {
@@ -114,21 +116,40 @@ public final class NodeMoves {
                 (partition, rules) -> Leadership.without(partition, node, true, rules));
     }
 
-    /** Takes a running node out of the ISRs that can spare it, and moves its other leaderships where that is possible. */
-    void demote(int node, Draft draft) {
-        change(index.on(node, draft.image()), draft, (partition, rules) -> {
-            if (partition.isr().contains(node) && Demotion.canSpare(partition, node, rules.minInSync())) {
-                return Leadership.without(partition, node, false, rules);
-            }
-            return partition.leader() != node
-                    ? Optional.empty()
-                    : rules.racks().sorted(partition.replicas()).stream()
-                            .filter(it -> it != node
-                                    && partition.isr().contains(it)
-                                    && rules.active().test(it))
-                            .findFirst()
-                            .map(it -> partition.withLeader(it).after(partition));
-        });
+    /** Removes a stopping node from the ISRs in which it follows, and begins to hand over its leaderships. */
+    void leaving(int node, Draft draft) {
+        change(index.on(node, draft.image()), draft, (partition, rules) -> Leadership.without(partition, node, false, rules)
+                .flatMap(it -> Leadership.planned(partition, it, rules.with(node))));
+    }
+
+    /**
+     * Takes a running node out of the ISRs that can spare it, and moves its other leaderships where that is possible.
+     *
+     * @param cutOff the nodes that cannot fetch from it. A handover would wait until they count as lagging, so they leave
+     *     its ISRs at once. They return under the successor
+     */
+    void demote(int node, List<Integer> cutOff, Draft draft) {
+        for (int follower : cutOff) {
+            change(index.on(node, draft.image()), draft, (partition, rules) ->
+                    rules.handsOver() && partition.leader() == node && Demotion.canSpare(partition, follower, rules.minInSync())
+                            ? Leadership.without(partition, follower, false, rules)
+                            : Optional.empty());
+        }
+        // The leader of a handover may be about to leave the ISR, which could then not spare this node.
+        change(index.on(node, draft.image()), draft, (partition, rules) -> partition.handingOver()
+                ? Optional.empty()
+                : Leadership.demoted(partition, node, rules).flatMap(it -> Leadership.planned(partition, it, rules)));
+    }
+
+    /** Makes an in-sync follower the preferred replica of a partition that is not being reassigned, and lets it lead. */
+    public void prefer(int node, TopicImage topic, PartitionImage before, Draft draft) {
+        List<Integer> replicas = new ArrayList<>(before.replicas());
+        replicas.remove((Integer) node);
+        replicas.addFirst(node);
+        PartitionImage ordered = before.withReplicas(replicas, List.of(), List.of());
+        PartitionImage after = Leadership.planned(ordered, ordered.withLeader(node), electionConfig.of(topic, draft.image()))
+                .orElse(ordered);
+        draft.emitEach(List.of(new PartitionChanged(topic.id(), after.after(before))));
     }
 
     /** Elects leaders for the leaderless partitions of a node that has become active again. */
@@ -161,7 +182,7 @@ public final class NodeMoves {
                     default ->
                         partition.leader() == partition.replicas().get(0)
                                 ? Optional.empty()
-                                : Leadership.preferred(partition, rules);
+                                : Leadership.preferred(partition, rules).flatMap(it -> Leadership.planned(partition, it, rules));
                 });
     }
 

@@ -69,7 +69,7 @@ public final class ReassignmentChanges {
                 return Outcome.refused(
                         Errors.INVALID_REPLICA_ASSIGNMENT, "None of the replicas that would be left is in sync.");
             }
-            changed = cancelled(before, electionConfig.of(topic.get(), image).minInSync());
+            changed = cancelled(before, electionConfig.of(topic.get(), image));
         } else {
             List<Integer> target = reassignment.replicas().get();
             Optional<Outcome> defect = ManualAssignment.defect(target, Optional.empty(), image);
@@ -108,15 +108,18 @@ public final class ReassignmentChanges {
 
     /**
      * Returns the partition with its reassignment cancelled. The original replicas are restored at once if at least
-     * {@code minInSync} of them have all committed records. Otherwise a reassignment back to them is started.
+     * {@code min.insync.replicas} of them have all committed records. Otherwise a reassignment back to them is started.
      */
-    private static PartitionImage cancelled(PartitionImage before, int minInSync) {
+    private static PartitionImage cancelled(PartitionImage before, Leadership.Rules rules) {
         List<Integer> original = original(before);
+        if (rules.awaitsLeader(before) && !original.contains(before.leader()) && before.isr().containsAll(original)) {
+            return moved(before, original); // completes as soon as the added leader has resigned
+        }
         long trusted = original.stream()
                 .filter(it -> before.isr().contains(it) || before.elr().contains(it))
                 .filter(it -> !before.late().contains(it) && !before.isReserve(it))
                 .count();
-        return trusted >= Math.min(minInSync, original.size())
+        return trusted >= Math.min(rules.minInSync(), original.size())
                 ? before.withReplicas(original, List.of(), List.of())
                 : moved(before, original);
     }

@@ -51,6 +51,8 @@ public final class ReplicaIndex {
      */
     private final Map<Integer, Integer> notPreferred = new HashMap<>();
 
+    private final Set<TopicPartition> handingOver = new HashSet<>();
+
     /**
      * Clears the index. It refers to the last image that it has seen, which a node that is no longer the controller
      * should not keep in memory.
@@ -64,6 +66,7 @@ public final class ReplicaIndex {
         staying.clear();
         copying.clear();
         notPreferred.clear();
+        handingOver.clear();
     }
 
     /** Returns the exclusive upper bound of the integers by which this index numbers its topics. */
@@ -105,6 +108,12 @@ public final class ReplicaIndex {
                 .sorted()
                 .flatMap(number -> image.topic(names.get(number)).stream())
                 .toList();
+    }
+
+    /** Returns the partitions of an image whose leader is handing over. The next update changes the returned set. */
+    Set<TopicPartition> handingOver(ClusterImage image) {
+        follow(image);
+        return handingOver;
     }
 
     /** Applies the changes since the last image. The first call indexes all topics. */
@@ -181,6 +190,11 @@ public final class ReplicaIndex {
     private void count(String topic, @Nullable PartitionImage partition, int change) {
         if (partition == null) {
             return;
+        }
+        if (partition.handingOver() && change > 0) {
+            handingOver.add(new TopicPartition(topic, partition.index()));
+        } else if (partition.handingOver()) {
+            handingOver.remove(new TopicPartition(topic, partition.index()));
         }
         for (int node : partition.replicas()) {
             if (!partition.removingReplicas().contains(node)) {

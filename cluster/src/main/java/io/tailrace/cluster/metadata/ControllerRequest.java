@@ -284,12 +284,18 @@ public sealed interface ControllerRequest {
      * @param isr the new ISR, including the leader and without duplicates
      * @param late the members of {@code isr} that may not have synced all committed records, which only earlier
      *     releases allow ({@link LateSyncs})
+     * @param resigns true if the leader has done its part of a handover. The ISR is then the current one
      */
     record IsrChange(
-            Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr, List<Integer> late) {
+            Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr, List<Integer> late, boolean resigns) {
         public IsrChange {
             isr = List.copyOf(isr);
             late = List.copyOf(late);
+        }
+
+        /** Creates an ISR change of a leader that keeps leading. */
+        public IsrChange(Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr, List<Integer> late) {
+            this(topicId, partition, leaderEpoch, partitionEpoch, isr, late, false);
         }
 
         /** Creates an ISR change in which every member has synced all committed records. */

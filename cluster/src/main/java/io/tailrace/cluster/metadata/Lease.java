@@ -15,7 +15,7 @@ public interface Lease {
 
     /**
      * Returns true if a leader may acknowledge records that only it has. A demoted node may not, although it holds its
-     * lease, because the controller is about to move its leaderships.
+     * lease, because a cluster with a node of an earlier release moves its leaderships without a handover.
      */
     default boolean coversUncommitted() {
         return isHeld();

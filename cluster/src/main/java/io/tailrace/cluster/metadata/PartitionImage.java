@@ -20,6 +20,7 @@ import java.util.List;
  * @param partitionEpoch grows by one with every change of this record; compared and set by AlterPartition
  * @param late the members of the ISR and ELR that may not have synced all committed records, which only earlier
  *     releases allow ({@link LateSyncs}), in ascending order
+ * @param handingOver true while the controller waits for the leader to finish its appends and resign
  */
 public record PartitionImage(
         int index,
@@ -32,7 +33,8 @@ public record PartitionImage(
         int leader,
         int leaderEpoch,
         int partitionEpoch,
-        List<Integer> late) {
+        List<Integer> late,
+        boolean handingOver) {
 
     /** The leader of a partition that has none. */
     public static final int NO_LEADER = -1;
@@ -85,7 +87,8 @@ public record PartitionImage(
                 leader,
                 leaderEpoch,
                 partitionEpoch,
-                List.of());
+                List.of(),
+                false);
     }
 
     /**
@@ -124,10 +127,11 @@ public record PartitionImage(
                 leader,
                 leaderEpoch,
                 partitionEpoch,
-                late);
+                late,
+                handingOver);
     }
 
-    /** Returns a copy with another leader. The epochs are unchanged. */
+    /** Returns a copy with another leader, which ends a handover. The epochs are unchanged. */
     public PartitionImage withLeader(int changed) {
         return new PartitionImage(
                 index,
@@ -140,7 +144,12 @@ public record PartitionImage(
                 changed,
                 leaderEpoch,
                 partitionEpoch,
-                late);
+                late,
+                handingOver && changed == leader);
+    }
+
+    public PartitionImage withHandingOver(boolean changed) {
+        return new PartitionImage(index, replicas, isr, elr, lastKnownElr, addingReplicas, removingReplicas, leader, leaderEpoch, partitionEpoch, late, changed);
     }
 
     public PartitionImage withElr(List<Integer> changed, List<Integer> lastKnown) {
@@ -155,7 +164,8 @@ public record PartitionImage(
                 leader,
                 leaderEpoch,
                 partitionEpoch,
-                late);
+                late,
+                handingOver);
     }
 
     public PartitionImage withLate(List<Integer> changed) {
@@ -170,13 +180,14 @@ public record PartitionImage(
                 leader,
                 leaderEpoch,
                 partitionEpoch,
-                changed);
+                changed,
+                handingOver);
     }
 
     /** Returns a copy with other replicas and another reassignment state. */
     public PartitionImage withReplicas(List<Integer> changed, List<Integer> adding, List<Integer> removing) {
         return new PartitionImage(
-                index, changed, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch, late);
+                index, changed, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch, late, handingOver);
     }
 
     /**
@@ -209,6 +220,7 @@ public record PartitionImage(
                 leader,
                 nextLeaderEpoch,
                 before.partitionEpoch + 1,
-                late);
+                late,
+                handingOver);
     }
 }

@@ -78,6 +78,10 @@ final class InSyncReplicas {
         return proposedLate;
     }
 
+    void proposeUnchanged() {
+        proposed = committed;
+    }
+
     void proposeNoneLate() {
         proposed = committed;
         proposedLate = List.of();

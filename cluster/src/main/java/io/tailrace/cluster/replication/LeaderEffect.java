@@ -32,8 +32,9 @@ public sealed interface LeaderEffect<T> {
      * @param inSyncReplicas including the leader
      * @param late the ISR members that remain marked in the metadata as possibly not having synced all committed
      *     records. Only earlier releases add such marks
+     * @param resigns true if this ends a handover, and leaves the ISR as it is
      */
-    record AlterIsr<T>(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas, List<Integer> late)
+    record AlterIsr<T>(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas, List<Integer> late, boolean resigns)
             implements LeaderEffect<T> {
         public AlterIsr {
             inSyncReplicas = List.copyOf(inSyncReplicas);
@@ -42,7 +43,7 @@ public sealed interface LeaderEffect<T> {
 
         /** Creates an ISR change in which every member has synced all committed records. */
         public AlterIsr(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas) {
-            this(leaderEpoch, partitionEpoch, inSyncReplicas, List.of());
+            this(leaderEpoch, partitionEpoch, inSyncReplicas, List.of(), false);
         }
     }
 

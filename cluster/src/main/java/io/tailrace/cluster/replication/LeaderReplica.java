@@ -43,6 +43,11 @@ import org.jspecify.annotations.Nullable;
  * above both the high watermark and the epoch's start (KAFKA-7128, KAFKA-15221). Proposals go to the controller one at
  * a time, and count only when they come back in an image.
  *
+ * <p><b>A handover</b> begins when the metadata asks for it. The leader stores no further append. When it has answered
+ * the stored ones, and every in-sync follower has synced its whole log, it <em>resigns</em> by a proposal. A successor
+ * may lead from then on, so this leader no longer knows the end. Only a higher partition epoch undoes that, because it
+ * fences the proposal. New appends are held, and rejected when the handover ends, so that their retries find the successor.
+ *
  * <p><b>Late replicas</b> were listed by a leader of an earlier release. The high watermark stands still while fewer
  * than {@code min.insync.replicas} in-sync replicas are not late. The leader proposes to empty the list when they have
  * synced all committed records.
@@ -77,6 +82,9 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private final WaitingAppends<T> awaitingReplicas = new WaitingAppends<>();
 
+    /** The appends that have arrived during a handover. They are not in the log. */
+    private final WaitingAppends<T> held = new WaitingAppends<>();
+
     /**
      * The other replicas, by node id. A shared empty map while not leading, because a node may follow tens of thousands
      * of partitions.
@@ -95,12 +103,16 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
      */
     private boolean proposalLost;
 
+    /** True if the pending proposal ends a handover. */
+    private boolean isResigning;
+
     private boolean hasLease = true;
     private boolean isCutOff;
     private long lastCommitMs = Long.MIN_VALUE / 2;
 
     private long epochStartOffset;
     private long durableEndOffset;
+    private long stagedEndOffset;
 
     /** @param highWatermark shared with this partition's {@link FollowerReplica} */
     public LeaderReplica(int nodeId, HighWatermark highWatermark, long replicaLagMaxMs) {
@@ -164,9 +176,14 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return hasLease;
     }
 
-    /** Returns true if this node leads, and does not reject appends for being cut off. */
+    /** Returns true if this node leads, and does not reject appends for being cut off or handing over. */
     boolean takesAppends() {
-        return leading && !isCutOff;
+        return leading && !isCutOff && !replicas.handingOver();
+    }
+
+    /** Returns true if this leader has asked the controller to replace it, and does not know the outcome yet. */
+    public boolean isResigning() {
+        return leading && isResigning;
     }
 
     /** Returns true if the node is in the ISR, or may join it once it has caught up. */
@@ -237,6 +254,10 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     public List<LeaderEffect<T>> step(LeaderEvent<T> event, long nowMs) {
         long highWatermarkBefore = highWatermark.offset();
         List<LeaderEffect<T>> effects = handle(event, nowMs);
+        if (replicas.handingOver() || !held.isEmpty()) {
+            effects = new ArrayList<>(effects);
+            continueHandover(effects);
+        }
         assert checkInvariants(event, highWatermarkBefore);
         return effects;
     }
@@ -260,6 +281,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                     : "a former leader has followers or waiting appends";
             return true;
         }
+        assert !isResigning || (inSync.isPending() && awaitingDisk.isEmpty() && awaitingReplicas.isEmpty())
+                : "a resigning leader has no proposal, or has unanswered appends in its log";
         assert awaitingDisk.allEndAbove(acksOneOffset()) : "a durable append still waits";
         assert awaitingReplicas.allEndAbove(committed) : "a committed append still waits";
         assert inSync.isPending() || !(proposalUnsent || proposalLost) : "no ISR change is pending, but one is retried";
@@ -296,8 +319,33 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         };
     }
 
+    private void continueHandover(List<LeaderEffect<T>> effects) {
+        if (!leading || !replicas.handingOver()) {
+            held.all(ticket -> effects.add(new LeaderEffect.Refuse<>(ticket, Errors.NOT_LEADER_OR_FOLLOWER)));
+        } else if (!inSync.isPending() && isDrained()) {
+            isResigning = true;
+            inSync.proposeUnchanged();
+            effects.add(proposal());
+        }
+    }
+
+    /** Returns true if every stored append has its response, and any in-sync follower could continue the whole log. */
+    private boolean isDrained() {
+        return awaitingDisk.isEmpty()
+                && awaitingReplicas.isEmpty()
+                && followers.entrySet().stream()
+                        .allMatch(it -> !inSync.isInMaximalIsr(it.getKey()) || it.getValue().syncedOffset() >= stagedEndOffset);
+    }
+
     private List<LeaderEffect<T>> onAppendRequested(LeaderEvent.AppendRequested<T> request) {
         Errors error = isCutOff ? Errors.NOT_LEADER_OR_FOLLOWER : check(request.leaderEpoch());
+        if (error == Errors.NONE && replicas.handingOver()) {
+            if (request.acks() != 0) {
+                held.add(request.ticket(), stagedEndOffset);
+                return List.of();
+            }
+            error = Errors.NOT_LEADER_OR_FOLLOWER;
+        }
         if (error == Errors.NONE && request.acks() == ACKS_ALL && inSync.isBelow(replicas.minInSyncReplicas())) {
             error = Errors.NOT_ENOUGH_REPLICAS;
         }
@@ -308,6 +356,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private List<LeaderEffect<T>> onStaged(LeaderEvent.Staged<T> staged) {
+        stagedEndOffset = Math.max(stagedEndOffset, staged.endOffset());
         boolean all = staged.acks() == ACKS_ALL;
         boolean counts = staged.endOffset() <= (all ? highWatermark.offset() : acksOneOffset());
         if (staged.acks() == 0 || counts) {
@@ -363,15 +412,22 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         List<LeaderEffect<T>> effects = new ArrayList<>();
         if (leading) {
             answerParked(effects);
-            refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);
+            // A move of a follower raises the epoch too. Unless another node may have led in between, the stored appends
+            // keep waiting, because their retries would be stored again.
+            if (elected.replicas().leaderEpoch() > leaderEpoch() + 1) {
+                refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);
+            }
         }
         leading = true;
         isCutOff = false;
         epochStartOffset = elected.logEndOffset();
+        stagedEndOffset = epochStartOffset;
         durableEndOffset = elected.durableEndOffset();
         followers = new TreeMap<>(); // progress from other epochs does not count
         follow(elected.replicas(), nowMs);
+        refuseBelowMinIsr(effects);
         advance(effects, nowMs);
+        acknowledgeAcksOne(effects);
         proposeNoneLate(effects);
         return effects;
     }
@@ -381,6 +437,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         inSync = new InSyncReplicas(changed.inSyncReplicas(), changed.late());
         proposalUnsent = false;
         proposalLost = false;
+        isResigning = false;
         followers.keySet().retainAll(changed.replicas());
         for (int replica : changed.replicas()) {
             if (replica != nodeId) {
@@ -402,13 +459,17 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             // only broker epochs or the minimum ISR changed; a proposal stays valid
             replicas = changed;
         }
+        refuseBelowMinIsr(effects);
+        advance(effects, nowMs);
+        proposeNoneLate(effects);
+        return effects;
+    }
+
+    private void refuseBelowMinIsr(List<LeaderEffect<T>> effects) {
         if (inSync.isBelow(replicas.minInSyncReplicas())) {
             awaitingReplicas.all(
                     ticket -> effects.add(new LeaderEffect.Refuse<>(ticket, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND)));
         }
-        advance(effects, nowMs);
-        proposeNoneLate(effects);
-        return effects;
     }
 
     private List<LeaderEffect<T>> onFetched(LeaderEvent.FollowerFetched<T> fetched, long nowMs) {
@@ -534,7 +595,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                 proposed.stream()
                         .map(node -> new LeaderEffect.InSyncReplica(node, brokerEpoch(node)))
                         .toList(),
-                inSync.proposedLate());
+                inSync.proposedLate(),
+                isResigning);
     }
 
     private long brokerEpoch(int node) {
@@ -558,7 +620,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         switch (answered.error()) {
             case NONE -> {} // accepted; the new ISR arrives with the next metadata image
             case INELIGIBLE_REPLICA -> {
-                if (proposalLost) {
+                if (proposalLost || isResigning) {
                     proposalUnsent = true; // an earlier attempt may arrive until the partition epoch grows
                 } else {
                     inSync.drop(); // the proposal is definitely rejected, so it no longer counts
@@ -587,6 +649,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     private List<LeaderEffect<T>> onWriteFailed(LeaderEvent.WriteFailed<T> failed) {
         List<LeaderEffect<T>> effects = new ArrayList<>();
         answerParked(effects);
+        stagedEndOffset = Math.min(stagedEndOffset, failed.logEndOffset());
         for (WaitingAppends<T> waiting : List.of(awaitingDisk, awaitingReplicas)) {
             waiting.lost(
                     failed.logEndOffset(), ticket -> effects.add(new LeaderEffect.Refuse<>(ticket, failed.error())));
@@ -604,6 +667,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         answerParked(effects);
         refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);
         highWatermark.truncateTo(logEndOffset);
+        stagedEndOffset = logEndOffset;
         durableEndOffset = Math.min(durableEndOffset, logEndOffset);
         epochStartOffset = Math.min(epochStartOffset, logEndOffset);
         followers.replaceAll((node, before) -> new FollowerProgress(inSync.isInMaximalIsr(node), nowMs));
@@ -611,7 +675,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private List<LeaderEffect<T>> refuseWaiting(T ticket, Errors error) {
-        boolean waited = awaitingReplicas.remove(ticket) || awaitingDisk.remove(ticket);
+        boolean waited = awaitingReplicas.remove(ticket) || awaitingDisk.remove(ticket) || held.remove(ticket);
         return waited ? List.of(new LeaderEffect.Refuse<>(ticket, error)) : List.of();
     }
 
@@ -639,7 +703,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private boolean isAboutToJoin(int follower, FollowerProgress progress, long nowMs) {
-        return progress.isCaughtUp(Long.MAX_VALUE, nowMs, replicaLagMaxMs)
+        return !replicas.handingOver() // the log does not grow, so the follower needs no help to reach its end
+                && progress.isCaughtUp(Long.MAX_VALUE, nowMs, replicaLagMaxMs)
                 && replicas.isEligible(follower, progress.brokerEpoch());
     }
 

@@ -370,6 +370,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     /**
      * Opens followed partitions, because no request would open them. Also opens those in which this node is the only
      * in-sync replica of several: its log may be lost, and readers must wait until it has been compared with the others.
+     * A partition that is handed over must be open for its leader to resign.
      */
     private void openAtOnce(ClusterImage before, List<TopicDifference> topics, List<RoleEffect> effects) {
         if (brokerEpoch() < 0) {
@@ -390,7 +391,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     private void openIfUrgent(TopicImage topic, PartitionImage partition, List<RoleEffect> effects) {
         boolean isAloneInSync =
                 partition.isr().size() == 1 && partition.replicas().size() > 1;
-        if ((partition.leader() != nodeId || isAloneInSync) && isHere(partition)) {
+        if ((partition.leader() != nodeId || isAloneInSync || partition.handingOver()) && isHere(partition)) {
             TopicIdPartition key = key(topic, partition);
             if (isMine.test(key.topicPartition()) && !open.containsKey(key)) {
                 open(key, true, effects);
@@ -467,7 +468,8 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 partition.isr(),
                 effectiveMinIsr,
                 eligibleEpochs(partition, effectiveMinIsr),
-                partition.late().stream().filter(partition.isr()::contains).toList());
+                partition.late().stream().filter(partition.isr()::contains).toList(),
+                partition.handingOver());
     }
 
     /** Returns the broker epochs of the replicas that may be in the ISR. A demoted node may only if it is needed. */

@@ -17,6 +17,7 @@ import java.util.Map;
  *     in-sync replicas (KIP-903)
  * @param late the ISR members that an earlier release has marked as possibly not having synced all committed records,
  *     in ascending order
+ * @param handingOver true if the controller has asked the leader to finish its appends and resign
  */
 public record ReplicaSet(
         int leaderEpoch,
@@ -25,7 +26,8 @@ public record ReplicaSet(
         List<Integer> inSyncReplicas,
         int minInSyncReplicas,
         Map<Integer, Long> brokerEpochs,
-        List<Integer> late) {
+        List<Integer> late,
+        boolean handingOver) {
 
     public ReplicaSet {
         replicas = List.copyOf(replicas);
@@ -42,7 +44,7 @@ public record ReplicaSet(
             List<Integer> inSyncReplicas,
             int minInSyncReplicas,
             Map<Integer, Long> brokerEpochs) {
-        this(leaderEpoch, partitionEpoch, replicas, inSyncReplicas, minInSyncReplicas, brokerEpochs, List.of());
+        this(leaderEpoch, partitionEpoch, replicas, inSyncReplicas, minInSyncReplicas, brokerEpochs, List.of(), false);
     }
 
     /**

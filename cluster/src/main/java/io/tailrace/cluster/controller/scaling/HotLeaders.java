@@ -4,9 +4,9 @@ package io.tailrace.cluster.controller.scaling;
 import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.controller.Draft;
 import io.tailrace.cluster.controller.InternalTopic;
+import io.tailrace.cluster.controller.NodeMoves;
 import io.tailrace.cluster.controller.ReassignmentChanges;
 import io.tailrace.cluster.metadata.LeaderRacks;
-import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
@@ -50,10 +50,12 @@ public final class HotLeaders {
     private record Move(Led led, int to, long hottestAfter) {}
 
     private final NodeLoads loads;
+    private final NodeMoves leaderships;
     private final Set<String> coordinators;
     private final Map<TopicPartition, Long> movedMs = new HashMap<>();
 
-    public HotLeaders(ControllerConfig config, NodeLoads loads) {
+    public HotLeaders(ControllerConfig config, NodeLoads loads, NodeMoves leaderships) {
+        this.leaderships = leaderships;
         this.loads = loads;
         this.coordinators =
                 config.internalTopics().stream().map(InternalTopic::name).collect(Collectors.toSet());
@@ -79,9 +81,11 @@ public final class HotLeaders {
             LeaderRacks racks = LeaderRacks.of(topic.configs(), draft.image());
             for (PartitionImage partition : topic.partitions()) {
                 long bytes = loads.bytesInPerSecond(topic.id(), partition.index());
-                if (bytes > 0 && received.containsKey(partition.leader())) {
-                    received.merge(partition.leader(), bytes, Long::sum);
-                    led.computeIfAbsent(partition.leader(), node -> new ArrayList<>())
+                // The preferred elections of this round have only begun.
+                int leader = partition.handingOver() ? partition.replicas().getFirst() : partition.leader();
+                if (bytes > 0 && received.containsKey(leader)) {
+                    received.merge(leader, bytes, Long::sum);
+                    led.computeIfAbsent(leader, node -> new ArrayList<>())
                             .add(new Led(topic, partition, bytes, racks));
                 }
             }
@@ -109,7 +113,7 @@ public final class HotLeaders {
                     .min(Comparator.comparingLong(Move::hottestAfter));
             if (best.isPresent() && best.get().hottestAfter() < received.getOrDefault(from, 0L)) {
                 Led moved = best.get().led();
-                lead(moved, best.get().to(), draft);
+                leaderships.prefer(best.get().to(), moved.topic(), moved.partition(), draft);
                 movedMs.put(moved.name(), nowMs);
                 leaders.remove(moved);
                 received.merge(from, -moved.bytesPerSecond(), Long::sum);
@@ -123,6 +127,7 @@ public final class HotLeaders {
 
     private boolean isFree(Led led) {
         return !ReassignmentChanges.isOngoing(led.partition())
+                && !led.partition().handingOver()
                 && !coordinators.contains(led.topic().name())
                 && !movedMs.containsKey(led.name());
     }
@@ -131,16 +136,5 @@ public final class HotLeaders {
         long left = received.getOrDefault(from, 0L) - led.bytesPerSecond();
         long there = received.getOrDefault(to, 0L) + led.bytesPerSecond();
         return new Move(led, to, Math.max(left, there));
-    }
-
-    private static void lead(Led led, int to, Draft draft) {
-        PartitionImage before = led.partition();
-        List<Integer> replicas = new ArrayList<>(before.replicas());
-        replicas.remove((Integer) to);
-        replicas.addFirst(to);
-        PartitionImage after = before.withReplicas(replicas, List.of(), List.of())
-                .withLeader(to)
-                .after(before);
-        draft.emitEach(List.of(new PartitionChanged(led.topic().id(), after)));
     }
 }

@@ -69,6 +69,7 @@ import org.apache.kafka.common.resource.ResourceType;
  * acl       := resource type u8, pattern type u8, name text, principal text, host text, operation u8, permission u8    Kafka's codes
  * partition := flags u8, replicas, then what the flags say:
  *              0x01 isr, 0x02 elr, 0x04 last known elr, 0x08 adding, 0x10 removing    each a list; absent: isr is replicas, others empty
+ *                   a -1 in the last known elr marks a handover
  *              0x20 leader varint                               absent: the first replica
  *              0x40 leader epoch uvarint, partition epoch uvarint      absent: both 0
  *              0x80 late replicas, a list                       absent: none

@@ -3,6 +3,7 @@ package io.tailrace.cluster.metadata.codec;
 
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Encodes a partition for {@link MetadataRecordCodec} (the {@code partition} rule of its grammar). Fields that still
@@ -10,6 +11,9 @@ import java.util.List;
  *
  * <p>All flags are in use, so another field needs a new record version. A release that predates the {@code LATE} flag
  * cannot read a record that has it set.
+ *
+ * <p>A handover is stored as a node id that cannot exist, at the end of the last known ELR. Earlier releases read such a
+ * record, and drop the id when they next compute that list. So a handover does not rule out a downgrade.
  */
 final class PartitionCodec {
 
@@ -22,12 +26,17 @@ final class PartitionCodec {
     private static final int EPOCHS = 0x40;
     private static final int LATE = 0x80;
 
+    private static final int HANDOVER_MARK = -1;
+
     private PartitionCodec() {}
 
     static void write(PartitionImage it, ByteWriter out) {
+        List<Integer> lastKnownElr = it.handingOver()
+                ? Stream.concat(it.lastKnownElr().stream(), Stream.of(HANDOVER_MARK)).toList()
+                : it.lastKnownElr();
         int flags = (it.isr().equals(it.replicas()) ? 0 : ISR)
                 | (it.elr().isEmpty() ? 0 : ELR)
-                | (it.lastKnownElr().isEmpty() ? 0 : LAST_KNOWN_ELR)
+                | (lastKnownElr.isEmpty() ? 0 : LAST_KNOWN_ELR)
                 | (it.addingReplicas().isEmpty() ? 0 : ADDING)
                 | (it.removingReplicas().isEmpty() ? 0 : REMOVING)
                 | (it.leader() == firstOf(it.replicas()) ? 0 : LEADER)
@@ -37,7 +46,7 @@ final class PartitionCodec {
         out.ints(it.replicas());
         writeIf(flags & ISR, it.isr(), out);
         writeIf(flags & ELR, it.elr(), out);
-        writeIf(flags & LAST_KNOWN_ELR, it.lastKnownElr(), out);
+        writeIf(flags & LAST_KNOWN_ELR, lastKnownElr, out);
         writeIf(flags & ADDING, it.addingReplicas(), out);
         writeIf(flags & REMOVING, it.removingReplicas(), out);
         if ((flags & LEADER) != 0) {
@@ -62,18 +71,20 @@ final class PartitionCodec {
         boolean epochs = (flags & EPOCHS) != 0;
         int leaderEpoch = epochs ? (int) in.uvarint() : 0;
         int partitionEpoch = epochs ? (int) in.uvarint() : 0;
+        boolean handingOver = lastKnownElr.contains(HANDOVER_MARK);
         return new PartitionImage(
                 index,
                 replicas,
                 isr,
                 elr,
-                lastKnownElr,
+                handingOver ? lastKnownElr.stream().filter(it -> it != HANDOVER_MARK).toList() : lastKnownElr,
                 adding,
                 removing,
                 leader,
                 leaderEpoch,
                 partitionEpoch,
-                readIf(flags & LATE, in));
+                readIf(flags & LATE, in),
+                handingOver);
     }
 
     private static int firstOf(List<Integer> replicas) {

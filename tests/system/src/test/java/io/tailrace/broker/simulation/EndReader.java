@@ -35,7 +35,7 @@ final class EndReader {
         this.workload = workload;
         this.client = new Client(cluster);
         this.host = host;
-        this.partitions = Stream.of(Plan.EVENTS, Plan.TABLE)
+        this.partitions = Stream.of(Plan.EVENTS, Plan.TABLE, Plan.PLAIN)
                 .filter(cluster.plan.topics()::contains)
                 .flatMap(topic -> Plan.partitions(topic).stream())
                 .toList();

@@ -64,6 +64,9 @@ record Plan(
     /** The topic that compaction must keep small. */
     static final String TABLE = "table";
 
+    /** The topic of the producers without idempotence. */
+    static final String PLAIN = "plain";
+
     static final int PARTITIONS = 3;
     static final int COORDINATOR_PARTITIONS = 2;
     static final int MIN_NODES = 3;
@@ -298,6 +301,9 @@ record Plan(
     }
 
     List<String> topics() {
+        if (Scenario.PLANNED.contains(scenario.kind())) {
+            return List.of(EVENTS, BULK, EXPIRING, PLAIN);
+        }
         return has(Feature.COMPACTION) ? List.of(EVENTS, BULK, EXPIRING, TABLE) : List.of(EVENTS, BULK, EXPIRING);
     }
 
@@ -336,7 +342,7 @@ record Plan(
     }
 
     static List<TopicPartition> partitions(String topic) {
-        return IntStream.range(0, topic.equals(EVENTS) || topic.equals(BULK) ? PARTITIONS : 1)
+        return IntStream.range(0, Set.of(EVENTS, BULK, PLAIN).contains(topic) ? PARTITIONS : 1)
                 .mapToObj(index -> new TopicPartition(topic, index))
                 .toList();
     }

@@ -20,6 +20,9 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
             Kind.PARTIAL_PARTITION,
             Kind.ONE_WAY_PARTITION);
 
+    /** The kinds that {@link PlannedMoves} runs. They ignore the duration. */
+    public static final List<Kind> PLANNED = List.of(Kind.ROLLING_RESTART, Kind.REASSIGNMENTS, Kind.DEMOTED_LEADER);
+
     /** The kind of trouble that the cluster meets. */
     public enum Kind {
         /** The seed selects the cluster, its features and some of the faults. */
@@ -48,6 +51,12 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         CLOCK_STEPS,
         /** The leader of the schemas is replaced, and neither it nor a node that reads from it learns of that. */
         REPLACED_SCHEMA_LEADER,
+        /** Each node stops cleanly and starts again, and a preferred election follows. */
+        ROLLING_RESTART,
+        /** A node joins, replicas move, and the node leaves. */
+        REASSIGNMENTS,
+        /** A leader is demoted, because it has lost the link to a follower. */
+        DEMOTED_LEADER,
         /** A machine loses power, and stays away. */
         LOST_NODE,
         /** All machines lose power, and one stays away. */

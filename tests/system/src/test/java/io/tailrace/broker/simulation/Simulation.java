@@ -93,6 +93,8 @@ public final class Simulation {
             case CLOCK_STEPS -> stepClocks(scenario.durationMs());
             case HANGING_STORE -> hangStore(scenario.durationMs());
             case REPLACED_SCHEMA_LEADER -> replaceSchemaLeader(scenario.durationMs());
+            case ROLLING_RESTART, REASSIGNMENTS, DEMOTED_LEADER ->
+                await("the moves do not end", new PlannedMoves(cluster, workload, operator)::run, cluster::defects);
             default -> {
                 await("replicas do not catch up", cluster::defects);
                 await("the outage does not end", new Outage(cluster, workload)::run, cluster::defects);

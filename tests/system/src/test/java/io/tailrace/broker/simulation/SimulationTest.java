@@ -79,6 +79,30 @@ class SimulationTest {
         assertThat(report.counts()).containsKey(scenario.kind().name());
     }
 
+    static Stream<Scenario> plannedMoves() {
+        return LongStream.rangeClosed(1, Long.getLong("tailrace.seeds", 2))
+                .boxed()
+                .flatMap(seed -> Scenario.PLANNED.stream().map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));
+    }
+
+    @Tag("cluster")
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("plannedMoves")
+    void plannedMovesLoseAndRepeatNoRecord(Scenario scenario) {
+        Report report = SIMULATOR.run(scenario, directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+        assertThat(report.counts()).containsKey(PlainProducer.RETRIES);
+    }
+
+    @Test
+    @Tag("cluster")
+    void aDemotedLeaderWithAVerySlowDiskReportsNoOldEnd() {
+        Report report = SIMULATOR.run(Scenario.parse("VERY_SLOW_DISK:125:30000:NONE"), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"DAMAGED_TAIL", "LOST_LOGS", "SLOW_PEERS"})
     @Tag("cluster")

@@ -4,6 +4,7 @@ package io.tailrace.broker.controller;
 import io.tailrace.broker.request.BrokerFeatures;
 import io.tailrace.broker.request.BrokerFeatures.Range;
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
+import io.tailrace.cluster.controller.Handovers;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImportState;
@@ -63,6 +64,7 @@ public final class NodeFeatures {
         all.put(StreamTopics.FEATURE, new FeatureLevels((short) 0, StreamTopics.VERSION_2, (short) 0));
         all.put(LeaderRacks.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(NodeHealth.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        all.put(Handovers.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));
         }

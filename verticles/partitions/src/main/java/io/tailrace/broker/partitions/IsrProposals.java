@@ -152,6 +152,7 @@ final class IsrProposals {
                 wanted.inSyncReplicas().stream()
                         .map(member -> new ControllerRequest.IsrMember(member.nodeId(), member.brokerEpoch()))
                         .toList(),
-                wanted.late());
+                wanted.late(),
+                wanted.resigns());
     }
 }
