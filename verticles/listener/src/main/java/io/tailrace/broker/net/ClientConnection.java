@@ -404,7 +404,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void finished(OpenConnection here, InFlightRequest request, ApiMessage response) {
-        if (request.isReportedByClosing(response)) {
+        if (request.isReportedByClosing(response) || StaleLookups.isDeadEnd(response, services.apis())) {
             close(here.channel());
         }
         request.answer(encode(here, request, response));

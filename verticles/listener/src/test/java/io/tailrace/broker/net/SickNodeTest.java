@@ -9,9 +9,12 @@ import io.tailrace.broker.request.RequestContext;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -35,7 +38,20 @@ class SickNodeTest {
         }
     }
 
-    private final ListenerFixture node = ListenerFixture.start(new MetadataApi());
+    private static final class NoProducerIds implements KafkaApi<InitProducerIdRequestData> {
+
+        @Override
+        public ApiKeys key() {
+            return ApiKeys.INIT_PRODUCER_ID;
+        }
+
+        @Override
+        public Future<InitProducerIdResponseData> handle(RequestContext context, InitProducerIdRequestData request) {
+            return Future.succeededFuture(new InitProducerIdResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
+        }
+    }
+
+    private final ListenerFixture node = ListenerFixture.start(new MetadataApi(), new NoProducerIds());
 
     @AfterEach
     void stop() {
@@ -61,6 +77,19 @@ class SickNodeTest {
         client.send(ApiKeys.METADATA, VERSION, 0, new MetadataRequestData());
 
         node.nodeState = NodeState.STALLED;
+
+        assertThat(client.isHungUpOn()).isTrue();
+    }
+
+    @Test
+    void disconnectsAProducerThatGetsNoIdFromAStaleNode() throws IOException {
+        InitProducerIdRequestData request = new InitProducerIdRequestData().setTransactionalId(null);
+        RawClient client = node.connect();
+        client.send(ApiKeys.INIT_PRODUCER_ID, (short) 4, 7, request);
+        assertThat(client.receive().getInt()).isEqualTo(7);
+
+        node.nodeState = NodeState.STALE;
+        client.send(ApiKeys.INIT_PRODUCER_ID, (short) 4, 8, request);
 
         assertThat(client.isHungUpOn()).isTrue();
     }

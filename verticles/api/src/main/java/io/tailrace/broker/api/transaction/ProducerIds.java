@@ -52,7 +52,12 @@ public final class ProducerIds {
             if (next < endExclusive && !ProducerIdRanges.isLeftBehind(next, metadata.image())) {
                 return Future.succeededFuture(next++);
             }
-            waiting.add(promise);
+            if (metadata.lease().isLost()) {
+                // The request will probably time out, and the client can ask another node meanwhile.
+                promise.fail(new UnavailableException(Errors.NOT_CONTROLLER));
+            } else {
+                waiting.add(promise);
+            }
             ask = !asking;
             asking = true;
         }
