@@ -84,7 +84,11 @@ final class Decisions {
         topics = new TopicChanges(config, names, creation);
         configs = new ConfigAlterations(checks);
         sessions = new Sessions(config.liveness());
-        ElectionConfig electionConfig = new ElectionConfig(policy, sessions::wasHeard, image -> config.features().containsKey(Handovers.FEATURE) && features.isNotRuledOut(Handovers.FEATURE, image));
+        ElectionConfig electionConfig = new ElectionConfig(
+                policy,
+                sessions::wasHeard,
+                image -> config.features().containsKey(Handovers.FEATURE)
+                        && features.isNotRuledOut(Handovers.FEATURE, image));
         ReplicaIndex index = new ReplicaIndex();
         moves = new NodeMoves(electionConfig, index);
         handovers = new Handovers(electionConfig, index);
@@ -94,7 +98,8 @@ final class Decisions {
         meter = new MoveMeter(index, loads);
         stopping = new StoppingNodes(config, moves, index, reassignments, loads);
         demotions = new Demotions(config.liveness().demotes(), sessions, moves, stopping);
-        heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, demotions, new HotLeaders(config, loads, moves), handovers);
+        heartbeats = new NodeHeartbeats(
+                config, sessions, moves, stopping, demotions, new HotLeaders(config, loads, moves), handovers);
         scaling = new ScalingStates(config, sessions, index, reassignments);
         brokers = new BrokerChanges(config, sessions, moves, heartbeats, scaling);
         failures = new ReplicaFailures(electionConfig);

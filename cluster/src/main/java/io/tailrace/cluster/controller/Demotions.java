@@ -115,7 +115,9 @@ final class Demotions {
             sinceMs = nowMs - PERIOD_MS;
             draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(Demotion.KEY))));
         } else if (sessions.hasApplied(node, demotedVersion)) {
-            List<Integer> cutOff = nodes.stream().filter(it -> isUnreachable(node, it) && isUnreachable(it, node)).toList();
+            List<Integer> cutOff = nodes.stream()
+                    .filter(it -> isUnreachable(node, it) && isUnreachable(it, node))
+                    .toList();
             moves.demote(node, cutOff, draft); // at each check, because new topics and elections may give it roles
         }
     }

@@ -56,8 +56,9 @@ final class Elections {
         }
         Optional<PartitionImage> elected =
                 unclean ? Leadership.unclean(partition, rules) : Leadership.preferred(partition, rules);
-        elected.flatMap(it -> Leadership.planned(partition, it, rules)).ifPresent(
-                changed -> changes.add(new PartitionChanged(topic.get().id(), changed)));
+        elected.flatMap(it -> Leadership.planned(partition, it, rules))
+                .ifPresent(
+                        changed -> changes.add(new PartitionChanged(topic.get().id(), changed)));
         if (elected.isPresent()) {
             return Outcome.ok();
         }

@@ -38,8 +38,8 @@ final class FeatureChanges {
     private final Map<String, FeatureLevels> supported;
 
     /**
-     * The feature levels that each node reported last. They are not in the log; a new controller learns them from
-     * heartbeats.
+     * The feature levels that each node reported last. A new controller learns them from heartbeats, and those of a
+     * node that is down from {@link StoredFeatures}.
      */
     private final Map<Integer, Map<String, Short>> known = new HashMap<>();
 
@@ -58,6 +58,7 @@ final class FeatureChanges {
      * release that does not report them.
      */
     void heard(int node, Map<String, Short> highest, Draft draft) {
+        StoredFeatures.store(node, highest, draft);
         Map<String, Short> now = highest.isEmpty() ? BASELINE_LEVELS : highest;
         if (node == nodeId || now.equals(known.put(node, now))) {
             return;
@@ -142,7 +143,9 @@ final class FeatureChanges {
             return Outcome.ok();
         }
         for (int node : new TreeSet<>(image.brokers().keySet())) {
-            Map<String, Short> levels = known.get(node);
+            Map<String, Short> levels = known.containsKey(node)
+                    ? known.get(node)
+                    : StoredFeatures.of(node, image).orElse(null);
             if (node == nodeId) {
                 continue;
             }

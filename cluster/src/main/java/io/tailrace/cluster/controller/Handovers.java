@@ -57,7 +57,10 @@ public final class Handovers {
     /** Returns true while the node has yet to resign from a partition. */
     boolean awaits(int node, ClusterImage image) {
         return index.handingOver(image).stream()
-                .anyMatch(it -> image.partition(it.topic(), it.partition()).orElseThrow().leader() == node);
+                .anyMatch(it -> image.partition(it.topic(), it.partition())
+                                .orElseThrow()
+                                .leader()
+                        == node);
     }
 
     /** Completes the handovers that have timed out, or all of them if a node of an earlier release has joined. */
@@ -74,7 +77,8 @@ public final class Handovers {
             PartitionImage partition = topic.partitions().get(name.partition());
             Key key = new Key(name, partition.leaderEpoch());
             long beganMs = sinceMs.getOrDefault(key, nowMs);
-            if (isSupported && nowMs - beganMs < (isLeaving(partition.leader(), image) ? STOP_TIMEOUT_MS : TIMEOUT_MS)) {
+            if (isSupported
+                    && nowMs - beganMs < (isLeaving(partition.leader(), image) ? STOP_TIMEOUT_MS : TIMEOUT_MS)) {
                 running.put(key, beganMs);
             } else {
                 completed.add(complete(topic, partition, image));

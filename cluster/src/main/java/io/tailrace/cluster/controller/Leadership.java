@@ -49,7 +49,13 @@ final class Leadership {
      *     with the previous controller
      * @param handsOver true if a running leader is replaced only after it has resigned ({@link Handovers})
      */
-    record Rules(IntPredicate active, int minInSync, boolean uncleanAllowed, LeaderRacks racks, IntPredicate heard, boolean handsOver) {
+    record Rules(
+            IntPredicate active,
+            int minInSync,
+            boolean uncleanAllowed,
+            LeaderRacks racks,
+            IntPredicate heard,
+            boolean handsOver) {
 
         Rules(IntPredicate active, int minInSync, boolean uncleanAllowed) {
             this(active, minInSync, uncleanAllowed, LeaderRacks.NONE, any -> true, false);
@@ -158,7 +164,10 @@ final class Leadership {
         if (before.leader() != node) {
             return Optional.empty();
         }
-        int successor = first(rules.racks().sorted(before.replicas()), before.isr(), rules.without(node).active());
+        int successor = first(
+                rules.racks().sorted(before.replicas()),
+                before.isr(),
+                rules.without(node).active());
         return successor == PartitionImage.NO_LEADER ? Optional.empty() : changed(before, before.withLeader(successor));
     }
 

@@ -58,7 +58,8 @@ public final class NodeMoves {
      * scans all topics, because only the controller has an index of replicas by node.
      */
     public static List<TopicPartition> needing(int node, ClusterImage image, ConfigPolicy policy, int max) {
-        return needing(node, image.topics().values(), new ElectionConfig(policy, any -> true, any -> false), image, max);
+        return needing(
+                node, image.topics().values(), new ElectionConfig(policy, any -> true, any -> false), image, max);
     }
 
     private static List<TopicPartition> needing(
@@ -67,12 +68,12 @@ public final class NodeMoves {
         for (TopicImage topic : topics) {
             int minInSync = electionConfig.of(topic, image).minInSync();
             for (PartitionImage it : topic.partitions()) {
-                boolean losesLeader = it.handingOver() && it.leader() != node && !BrokerChanges.isActive(it.leader(), image);
+                boolean losesLeader =
+                        it.handingOver() && it.leader() != node && !BrokerChanges.isActive(it.leader(), image);
                 int inSync = it.isr().size() - (losesLeader ? 1 : 0);
                 if (it.isr().contains(node)
                         && inSync <= it.effectiveMinIsr(minInSync)
-                        && inSync
-                                < it.replicas().size() - it.addingReplicas().size()) {
+                        && inSync < it.replicas().size() - it.addingReplicas().size()) {
                     needing.add(new TopicPartition(topic.name(), it.index()));
                     if (needing.size() == max) {
                         return needing;
@@ -118,7 +119,8 @@ public final class NodeMoves {
 
     /** Removes a stopping node from the ISRs in which it follows, and begins to hand over its leaderships. */
     void leaving(int node, Draft draft) {
-        change(index.on(node, draft.image()), draft, (partition, rules) -> Leadership.without(partition, node, false, rules)
+        change(index.on(node, draft.image()), draft, (partition, rules) -> Leadership.without(
+                        partition, node, false, rules)
                 .flatMap(it -> Leadership.planned(partition, it, rules.with(node))));
     }
 
@@ -130,15 +132,23 @@ public final class NodeMoves {
      */
     void demote(int node, List<Integer> cutOff, Draft draft) {
         for (int follower : cutOff) {
-            change(index.on(node, draft.image()), draft, (partition, rules) ->
-                    rules.handsOver() && partition.leader() == node && Demotion.canSpare(partition, follower, rules.minInSync())
+            change(
+                    index.on(node, draft.image()),
+                    draft,
+                    (partition, rules) -> rules.handsOver()
+                                    && partition.leader() == node
+                                    && Demotion.canSpare(partition, follower, rules.minInSync())
                             ? Leadership.without(partition, follower, false, rules)
                             : Optional.empty());
         }
         // The leader of a handover may be about to leave the ISR, which could then not spare this node.
-        change(index.on(node, draft.image()), draft, (partition, rules) -> partition.handingOver()
-                ? Optional.empty()
-                : Leadership.demoted(partition, node, rules).flatMap(it -> Leadership.planned(partition, it, rules)));
+        change(
+                index.on(node, draft.image()),
+                draft,
+                (partition, rules) -> partition.handingOver()
+                        ? Optional.empty()
+                        : Leadership.demoted(partition, node, rules)
+                                .flatMap(it -> Leadership.planned(partition, it, rules)));
     }
 
     /** Makes an in-sync follower the preferred replica of a partition that is not being reassigned, and lets it lead. */
@@ -147,7 +157,8 @@ public final class NodeMoves {
         replicas.remove((Integer) node);
         replicas.addFirst(node);
         PartitionImage ordered = before.withReplicas(replicas, List.of(), List.of());
-        PartitionImage after = Leadership.planned(ordered, ordered.withLeader(node), electionConfig.of(topic, draft.image()))
+        PartitionImage after = Leadership.planned(
+                        ordered, ordered.withLeader(node), electionConfig.of(topic, draft.image()))
                 .orElse(ordered);
         draft.emitEach(List.of(new PartitionChanged(topic.id(), after.after(before))));
     }
@@ -182,7 +193,8 @@ public final class NodeMoves {
                     default ->
                         partition.leader() == partition.replicas().get(0)
                                 ? Optional.empty()
-                                : Leadership.preferred(partition, rules).flatMap(it -> Leadership.planned(partition, it, rules));
+                                : Leadership.preferred(partition, rules)
+                                        .flatMap(it -> Leadership.planned(partition, it, rules));
                 });
     }
 

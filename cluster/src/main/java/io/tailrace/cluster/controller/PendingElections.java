@@ -27,7 +27,8 @@ final class PendingElections {
 
         boolean hasEnded(ClusterImage image) {
             return begun.entrySet().stream().noneMatch(it -> find(it.getKey(), image)
-                    .filter(now -> now.handingOver() && now.leader() == it.getValue().leader())
+                    .filter(now ->
+                            now.handingOver() && now.leader() == it.getValue().leader())
                     .isPresent());
         }
 
@@ -39,8 +40,11 @@ final class PendingElections {
                             .isPresent();
             return isElected
                     ? decided
-                    : new PartitionOutcome(decided.partition(), Outcome.refused(
-                            Errors.PREFERRED_LEADER_NOT_AVAILABLE, "The preferred leader went offline or out of sync during the handover."));
+                    : new PartitionOutcome(
+                            decided.partition(),
+                            Outcome.refused(
+                                    Errors.PREFERRED_LEADER_NOT_AVAILABLE,
+                                    "The preferred leader went offline or out of sync during the handover."));
         }
     }
 
@@ -64,7 +68,9 @@ final class PendingElections {
             Election election = all.next();
             if (election.hasEnded(image)) {
                 all.remove();
-                List<PartitionOutcome> outcomes = election.reply.partitions().stream().map(it -> election.outcome(it, image)).toList();
+                List<PartitionOutcome> outcomes = election.reply.partitions().stream()
+                        .map(it -> election.outcome(it, image))
+                        .toList();
                 answers.add(new Answer(election.requestId, new LeadersElected(election.reply.outcome(), outcomes)));
             }
         }

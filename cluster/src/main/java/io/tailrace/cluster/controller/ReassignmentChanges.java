@@ -112,7 +112,9 @@ public final class ReassignmentChanges {
      */
     private static PartitionImage cancelled(PartitionImage before, Leadership.Rules rules) {
         List<Integer> original = original(before);
-        if (rules.awaitsLeader(before) && !original.contains(before.leader()) && before.isr().containsAll(original)) {
+        if (rules.awaitsLeader(before)
+                && !original.contains(before.leader())
+                && before.isr().containsAll(original)) {
             return moved(before, original); // completes as soon as the added leader has resigned
         }
         long trusted = original.stream()

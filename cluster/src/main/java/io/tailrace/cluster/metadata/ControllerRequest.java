@@ -287,14 +287,26 @@ public sealed interface ControllerRequest {
      * @param resigns true if the leader has done its part of a handover. The ISR is then the current one
      */
     record IsrChange(
-            Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr, List<Integer> late, boolean resigns) {
+            Uuid topicId,
+            int partition,
+            int leaderEpoch,
+            int partitionEpoch,
+            List<IsrMember> isr,
+            List<Integer> late,
+            boolean resigns) {
         public IsrChange {
             isr = List.copyOf(isr);
             late = List.copyOf(late);
         }
 
         /** Creates an ISR change of a leader that keeps leading. */
-        public IsrChange(Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr, List<Integer> late) {
+        public IsrChange(
+                Uuid topicId,
+                int partition,
+                int leaderEpoch,
+                int partitionEpoch,
+                List<IsrMember> isr,
+                List<Integer> late) {
             this(topicId, partition, leaderEpoch, partitionEpoch, isr, late, false);
         }
 

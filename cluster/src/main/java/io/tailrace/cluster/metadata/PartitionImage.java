@@ -149,7 +149,19 @@ public record PartitionImage(
     }
 
     public PartitionImage withHandingOver(boolean changed) {
-        return new PartitionImage(index, replicas, isr, elr, lastKnownElr, addingReplicas, removingReplicas, leader, leaderEpoch, partitionEpoch, late, changed);
+        return new PartitionImage(
+                index,
+                replicas,
+                isr,
+                elr,
+                lastKnownElr,
+                addingReplicas,
+                removingReplicas,
+                leader,
+                leaderEpoch,
+                partitionEpoch,
+                late,
+                changed);
     }
 
     public PartitionImage withElr(List<Integer> changed, List<Integer> lastKnown) {
@@ -187,7 +199,18 @@ public record PartitionImage(
     /** Returns a copy with other replicas and another reassignment state. */
     public PartitionImage withReplicas(List<Integer> changed, List<Integer> adding, List<Integer> removing) {
         return new PartitionImage(
-                index, changed, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch, late, handingOver);
+                index,
+                changed,
+                isr,
+                elr,
+                lastKnownElr,
+                adding,
+                removing,
+                leader,
+                leaderEpoch,
+                partitionEpoch,
+                late,
+                handingOver);
     }
 
     /**

@@ -193,7 +193,9 @@ public final class Coverage {
 
     /** Returns true if this log has each record that has been acknowledged with acks=all, committed here or not. */
     public boolean hasAllAcknowledged(boolean hasLease) {
-        return leader.isLeading() ? (hasLease && !leader.isResigning()) || !leader.hasFollowers() : hasLease && isInSync();
+        return leader.isLeading()
+                ? (hasLease && !leader.isResigning()) || !leader.hasFollowers()
+                : hasLease && isInSync();
     }
 
     /** Returns true if no record at or above this replica's high watermark has been acknowledged with acks=all. */

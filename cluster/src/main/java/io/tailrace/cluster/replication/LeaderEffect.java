@@ -34,7 +34,12 @@ public sealed interface LeaderEffect<T> {
      *     records. Only earlier releases add such marks
      * @param resigns true if this ends a handover, and leaves the ISR as it is
      */
-    record AlterIsr<T>(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas, List<Integer> late, boolean resigns)
+    record AlterIsr<T>(
+            int leaderEpoch,
+            int partitionEpoch,
+            List<InSyncReplica> inSyncReplicas,
+            List<Integer> late,
+            boolean resigns)
             implements LeaderEffect<T> {
         public AlterIsr {
             inSyncReplicas = List.copyOf(inSyncReplicas);

@@ -334,7 +334,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return awaitingDisk.isEmpty()
                 && awaitingReplicas.isEmpty()
                 && followers.entrySet().stream()
-                        .allMatch(it -> !inSync.isInMaximalIsr(it.getKey()) || it.getValue().syncedOffset() >= stagedEndOffset);
+                        .allMatch(it -> !inSync.isInMaximalIsr(it.getKey())
+                                || it.getValue().syncedOffset() >= stagedEndOffset);
     }
 
     private List<LeaderEffect<T>> onAppendRequested(LeaderEvent.AppendRequested<T> request) {
@@ -412,7 +413,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         List<LeaderEffect<T>> effects = new ArrayList<>();
         if (leading) {
             answerParked(effects);
-            // A move of a follower raises the epoch too. Unless another node may have led in between, the stored appends
+            // A move of a follower raises the epoch too. Unless another node may have led in between, the stored
+            // appends
             // keep waiting, because their retries would be stored again.
             if (elected.replicas().leaderEpoch() > leaderEpoch() + 1) {
                 refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);

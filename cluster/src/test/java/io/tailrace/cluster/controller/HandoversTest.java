@@ -33,8 +33,13 @@ class HandoversTest {
     private static final short ON = 1;
 
     private final ControllerHarness harness = ControllerHarness.leading(
-                    new ControllerConfig(ControllerHarness.NODE, ControllerHarness.CLUSTER, new TopicDefaults(1, 1, true),
-                            Map.of(Handovers.FEATURE, new FeatureLevels((short) 0, ON, (short) 0)), Optional.empty(), ControllerHarness.LIVENESS),
+                    new ControllerConfig(
+                            ControllerHarness.NODE,
+                            ControllerHarness.CLUSTER,
+                            new TopicDefaults(1, 1, true),
+                            Map.of(Handovers.FEATURE, new FeatureLevels((short) 0, ON, (short) 0)),
+                            Optional.empty(),
+                            ControllerHarness.LIVENESS),
                     new PermissivePolicy())
             .withNodes("a", "a");
     private final Set<Integer> stopping = new HashSet<>();
@@ -221,7 +226,11 @@ class HandoversTest {
     }
 
     private Errors outcomeOf(long request) {
-        return ((LeadersElected) harness.replies.get(request)).partitions().getFirst().outcome().error();
+        return ((LeadersElected) harness.replies.get(request))
+                .partitions()
+                .getFirst()
+                .outcome()
+                .error();
     }
 
     private void reassign(Integer... replicas) {
@@ -252,8 +261,16 @@ class HandoversTest {
     }
 
     private HeartbeatTaken beat(int node) {
-        return (HeartbeatTaken) harness.ask(new BrokerHeartbeat(node, harness.broker(node).epoch(), harness.published().version(), false, stopping.contains(node),
-                earlierRelease.contains(node) ? Map.of(NodeHealth.FEATURE, ON) : Map.of(NodeHealth.FEATURE, ON, Handovers.FEATURE, ON),
-                Optional.empty(), Optional.of(new NodeHealth(2, unreachable.getOrDefault(node, List.of())))));
+        return (HeartbeatTaken) harness.ask(new BrokerHeartbeat(
+                node,
+                harness.broker(node).epoch(),
+                harness.published().version(),
+                false,
+                stopping.contains(node),
+                earlierRelease.contains(node)
+                        ? Map.of(NodeHealth.FEATURE, ON)
+                        : Map.of(NodeHealth.FEATURE, ON, Handovers.FEATURE, ON),
+                Optional.empty(),
+                Optional.of(new NodeHealth(2, unreachable.getOrDefault(node, List.of())))));
     }
 }

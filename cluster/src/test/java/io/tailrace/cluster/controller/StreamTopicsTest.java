@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.ControllerReply.TopicsCreated;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
+import io.tailrace.cluster.metadata.ControllerRequest.FenceBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
+import io.tailrace.cluster.metadata.ControllerRequest.RegisterBroker;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.StreamTopics;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 class StreamTopicsTest {
@@ -40,6 +44,40 @@ class StreamTopicsTest {
         assertThat(harness.published().topics().get("upgraded").configs())
                 .containsEntry(StreamTopics.FEATURE, "2")
                 .containsEntry("retention.ms", "-1");
+    }
+
+    @Test
+    void aNewControllerKnowsTheReleaseOfANodeThatIsDown() {
+        heartbeat(3, Map.of(StreamTopics.FEATURE, (short) 1));
+
+        electWithoutNode3();
+
+        assertThat(create("t").isOk()).isTrue();
+    }
+
+    @Test
+    void aNodeOfAnEarlierReleaseBlocksTheConfigWhileItIsDown() {
+        heartbeat(3, Map.of("group.version", (short) 1));
+
+        electWithoutNode3();
+
+        assertThat(create("t").message()).contains("Node 3", "Upgrade");
+    }
+
+    @Test
+    void doesNotTrustTheFeaturesOfANodesEarlierProcess() {
+        heartbeat(3, Map.of(StreamTopics.FEATURE, (short) 1));
+        harness.ask(new FenceBroker(3, harness.broker(3).epoch(), true));
+        harness.ask(new RegisterBroker(3, new Uuid(9, 99), ControllerHarness.CLUSTER, List.of(), Optional.empty()));
+
+        electWithoutNode3();
+
+        assertThat(create("t").message()).contains("Node 3 has not reported");
+    }
+
+    private void electWithoutNode3() {
+        harness.step(new ControllerEvent.LeadershipChanged(2, ControllerHarness.NODE));
+        heartbeat(2, Map.of(StreamTopics.FEATURE, (short) 1));
     }
 
     private void heartbeat(int node, Map<String, Short> features) {

@@ -51,7 +51,9 @@ class LeaderHandoverTest {
         fetch(3);
         assertThat(leader.isResigning()).isFalse();
 
-        assertThat(step(new Synced<>(END))).contains(new Acknowledge<>("stored")).anyMatch(LeaderHandoverTest::resigns);
+        assertThat(step(new Synced<>(END)))
+                .contains(new Acknowledge<>("stored"))
+                .anyMatch(LeaderHandoverTest::resigns);
     }
 
     @Test
@@ -59,7 +61,8 @@ class LeaderHandoverTest {
         beginHandover();
 
         assertThat(step(new AppendRequested<>("new", ONE, -1))).isEmpty();
-        assertThat(step(new LeaderEvent.Resigned<>(Errors.NOT_LEADER_OR_FOLLOWER))).containsExactly(notLeader("new"));
+        assertThat(step(new LeaderEvent.Resigned<>(Errors.NOT_LEADER_OR_FOLLOWER)))
+                .containsExactly(notLeader("new"));
     }
 
     @Test
@@ -67,7 +70,8 @@ class LeaderHandoverTest {
         beginHandover();
         step(new AppendRequested<>("new", ALL, -1));
 
-        assertThat(step(new LeaderEvent.Expired<>("new"))).containsExactly(new Refuse<>("new", Errors.REQUEST_TIMED_OUT));
+        assertThat(step(new LeaderEvent.Expired<>("new")))
+                .containsExactly(new Refuse<>("new", Errors.REQUEST_TIMED_OUT));
         assertThat(step(new AppendRequested<>("blind", (short) 0, -1))).containsExactly(notLeader("blind"));
     }
 
@@ -131,6 +135,7 @@ class LeaderHandoverTest {
     }
 
     private static ReplicaSet set(int leaderEpoch, int partitionEpoch, boolean handingOver) {
-        return new ReplicaSet(leaderEpoch, partitionEpoch, NODES, NODES, 2, Map.of(1, 10L, 2, 20L, 3, 30L), List.of(), handingOver);
+        return new ReplicaSet(
+                leaderEpoch, partitionEpoch, NODES, NODES, 2, Map.of(1, 10L, 2, 20L, 3, 30L), List.of(), handingOver);
     }
 }

@@ -85,8 +85,7 @@ public final class HotLeaders {
                 int leader = partition.handingOver() ? partition.replicas().getFirst() : partition.leader();
                 if (bytes > 0 && received.containsKey(leader)) {
                     received.merge(leader, bytes, Long::sum);
-                    led.computeIfAbsent(leader, node -> new ArrayList<>())
-                            .add(new Led(topic, partition, bytes, racks));
+                    led.computeIfAbsent(leader, node -> new ArrayList<>()).add(new Led(topic, partition, bytes, racks));
                 }
             }
         }

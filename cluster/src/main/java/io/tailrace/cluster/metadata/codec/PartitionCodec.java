@@ -32,7 +32,8 @@ final class PartitionCodec {
 
     static void write(PartitionImage it, ByteWriter out) {
         List<Integer> lastKnownElr = it.handingOver()
-                ? Stream.concat(it.lastKnownElr().stream(), Stream.of(HANDOVER_MARK)).toList()
+                ? Stream.concat(it.lastKnownElr().stream(), Stream.of(HANDOVER_MARK))
+                        .toList()
                 : it.lastKnownElr();
         int flags = (it.isr().equals(it.replicas()) ? 0 : ISR)
                 | (it.elr().isEmpty() ? 0 : ELR)
@@ -77,7 +78,11 @@ final class PartitionCodec {
                 replicas,
                 isr,
                 elr,
-                handingOver ? lastKnownElr.stream().filter(it -> it != HANDOVER_MARK).toList() : lastKnownElr,
+                handingOver
+                        ? lastKnownElr.stream()
+                                .filter(it -> it != HANDOVER_MARK)
+                                .toList()
+                        : lastKnownElr,
                 adding,
                 removing,
                 leader,

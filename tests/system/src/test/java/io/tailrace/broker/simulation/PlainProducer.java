@@ -75,8 +75,16 @@ final class PlainProducer {
                 client, partition, record -> copies.merge(record.value().getLong(), 1, Integer::sum));
         return client.repeat(() -> !consumer.hasReached(cluster.oracle.committedEnd(partition)), consumer::poll)
                 .onSuccess(read -> {
-                    requireNone("LOST_RECORDS", acknowledged.stream().filter(it -> !copies.containsKey(it)).toList());
-                    requireNone("DUPLICATE_RECORDS", acknowledged.stream().filter(it -> copies.getOrDefault(it, 0) > 1).toList());
+                    requireNone(
+                            "LOST_RECORDS",
+                            acknowledged.stream()
+                                    .filter(it -> !copies.containsKey(it))
+                                    .toList());
+                    requireNone(
+                            "DUPLICATE_RECORDS",
+                            acknowledged.stream()
+                                    .filter(it -> copies.getOrDefault(it, 0) > 1)
+                                    .toList());
                 });
     }
 

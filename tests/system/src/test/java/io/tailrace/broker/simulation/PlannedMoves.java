@@ -31,15 +31,19 @@ final class PlannedMoves {
 
     /** Completes when the moves have ended, and the records are checked. */
     Future<?> run() {
-        Future<?> moved = settle().compose(warm -> switch (cluster.plan.scenario().kind()) {
-            case ROLLING_RESTART -> restartEachNode();
-            case REASSIGNMENTS -> reassign();
-            default -> breakLink();
-        });
-        return Future.all(producers.stream().map(it -> it.run(() -> !moved.isComplete())).toList())
+        Future<?> moved = settle().compose(
+                        warm -> switch (cluster.plan.scenario().kind()) {
+                            case ROLLING_RESTART -> restartEachNode();
+                            case REASSIGNMENTS -> reassign();
+                            default -> breakLink();
+                        });
+        return Future.all(producers.stream()
+                        .map(it -> it.run(() -> !moved.isComplete()))
+                        .toList())
                 .compose(written -> moved)
                 .compose(written -> settle())
-                .compose(committed -> Future.all(producers.stream().map(PlainProducer::verify).toList()));
+                .compose(committed ->
+                        Future.all(producers.stream().map(PlainProducer::verify).toList()));
     }
 
     private Future<Void> restartEachNode() {
@@ -64,8 +68,11 @@ final class PlannedMoves {
 
     private void replaceReplica(TopicPartition partition, boolean isLeader) {
         PartitionImage now = cluster.imageOf(partition);
-        List<Integer> target = new ArrayList<>(cluster.hosts().stream().map(Host::id).toList());
-        Integer removed = client.pick(now.replicas().stream().filter(it -> (it == now.leader()) == isLeader).toList());
+        List<Integer> target =
+                new ArrayList<>(cluster.hosts().stream().map(Host::id).toList());
+        Integer removed = client.pick(now.replicas().stream()
+                .filter(it -> (it == now.leader()) == isLeader)
+                .toList());
         target.remove(removed);
         operator.reassign(partition, target);
     }
@@ -73,7 +80,10 @@ final class PlannedMoves {
     /** Cuts the link between the nodes that are not the controller, until the one with the higher id leads nothing. */
     private Future<Void> breakLink() {
         int controller = cluster.image().controllerId();
-        List<Integer> ends = cluster.hosts().stream().map(Host::id).filter(it -> it != controller).toList();
+        List<Integer> ends = cluster.hosts().stream()
+                .map(Host::id)
+                .filter(it -> it != controller)
+                .toList();
         int peer = ends.getFirst();
         int demoted = ends.getLast();
         List<Runnable> repairs = new ArrayList<>();
@@ -83,7 +93,8 @@ final class PlannedMoves {
                 .compose(elected -> {
                     repairs.add(cluster.network.cut(peer, demoted));
                     repairs.add(cluster.network.cut(demoted, peer));
-                    return until(() -> partitions.stream().allMatch(it -> cluster.imageOf(it).leader() != demoted));
+                    return until(() -> partitions.stream()
+                            .allMatch(it -> cluster.imageOf(it).leader() != demoted));
                 })
                 .compose(moved -> cluster.scheduler.sleep(PAUSE_MS))
                 .onSuccess(served -> repairs.forEach(Runnable::run));
@@ -95,7 +106,9 @@ final class PlannedMoves {
     }
 
     private Future<Void> settle() {
-        return cluster.scheduler.sleep(PAUSE_MS).compose(paused -> until(() -> cluster.defects().isEmpty()));
+        return cluster.scheduler
+                .sleep(PAUSE_MS)
+                .compose(paused -> until(() -> cluster.defects().isEmpty()));
     }
 
     private Future<Void> until(BooleanSupplier condition) {

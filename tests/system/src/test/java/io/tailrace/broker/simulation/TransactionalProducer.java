@@ -120,7 +120,8 @@ final class TransactionalProducer {
         Supplier<Future<Errors>> attempt = () -> Client.orNetworkError(request.get())
                 .map(error ->
                         error == Errors.NETWORK_EXCEPTION && !hasOwnEpochs ? Errors.TRANSACTION_ABORTABLE : error);
-        return previous.compose(error -> error != Errors.NONE ? previous : client.retry(workload.maxAttempts(), attempt))
+        return previous.compose(
+                        error -> error != Errors.NONE ? previous : client.retry(workload.maxAttempts(), attempt))
                 .onSuccess(error -> {
                     if (error == Errors.NONE) {
                         workload.onStep(activity);

@@ -47,7 +47,8 @@ class SickNodeTest {
 
         @Override
         public Future<InitProducerIdResponseData> handle(RequestContext context, InitProducerIdRequestData request) {
-            return Future.succeededFuture(new InitProducerIdResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
+            return Future.succeededFuture(
+                    new InitProducerIdResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
         }
     }
 

@@ -127,7 +127,8 @@ final class Lookups {
         boolean knowsEnd = partition.coverage().knowsEnd(lease.isHeld());
         if (isolation != Isolation.LOG_END && !isEarliest(timestamp) && !knowsEnd) {
             // A new leader's high watermark may still be too low (KIP-207), and so may that of a replaced leader.
-            return ListOffsets.Result.refused(partition.leader().isResigning() ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.OFFSET_NOT_AVAILABLE);
+            return ListOffsets.Result.refused(
+                    partition.leader().isResigning() ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.OFFSET_NOT_AVAILABLE);
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
             return new ListOffsets.Result(Errors.NONE, -1, end, epoch);
