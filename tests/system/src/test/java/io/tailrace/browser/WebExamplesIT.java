@@ -24,8 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("browser")
 final class WebExamplesIT {
 
-    private static final Path REPOSITORY = Golden.REPOSITORY;
-
     /** Bob asks for a channel of others. */
     private static final String INTRUDER =
             """
@@ -44,7 +42,7 @@ final class WebExamplesIT {
     private static Chromium browser;
     private static Chromium other;
 
-    private Process server;
+    private ExampleServer server;
 
     @BeforeAll
     static void start(@TempDir Path dir) {
@@ -64,7 +62,7 @@ final class WebExamplesIT {
     void stopServer() {
         browser.open("about:blank"); // else the pages stay members, and ask for tokens
         other.open("about:blank");
-        server.destroy();
+        server.close();
     }
 
     @Test
@@ -186,15 +184,7 @@ final class WebExamplesIT {
 
     /** Starts an example; returns the address that it prints. */
     private String serve(String example) throws IOException {
-        ProcessBuilder program = new ProcessBuilder("node", "examples/" + example + "/server.js")
-                .directory(REPOSITORY.toFile())
-                .redirectError(ProcessBuilder.Redirect.INHERIT);
-        program.environment().put("PORT", "0");
-        program.environment().put("NODE_URL", "http://localhost:" + node.httpPort());
-        server = program.start();
-        BufferedReader output = server.inputReader(UTF_8);
-        String line = output.readLine();
-        assertThat(line).startsWith("Open ");
-        return line.substring("Open ".length());
+        server = ExampleServer.start(example, node.httpPort());
+        return server.address();
     }
 }
