@@ -406,7 +406,7 @@ final class ConsolePagesIT {
         browser.until(
                 "the reason",
                 () -> browser.shows("stuck is ") && browser.shows("All of its lag is in partition 0 of slow"));
-        browser.until("the tile", () -> browser.shows("falls behind"));
+        browser.until("the tile", () -> browser.shows("1 falls behind"));
         browser.named("a", "stuck").click();
         browser.until("how fast it reads", () -> browser.shows("nothing is read there"));
         assertThat(text("main .toolbar")).contains("falls behind");

@@ -82,6 +82,24 @@ final class ConsoleSchemasIT {
     }
 
     @Test
+    void hidesTheRegistrysTopicAndOffersNoDeletionOfIt() {
+        open("/topics");
+        await("orders");
+        assertThat(browser.shows("_schemas")).isFalse();
+
+        browser.find("main .toolbar [type=checkbox]").click();
+        await("_schemas");
+        assertThat(browser.count("[aria-label='Select orders']")).isOne();
+        assertThat(browser.count("[aria-label='Select _schemas']")).isZero();
+
+        open("/topics/_schemas");
+        browser.named("button", "More").click();
+        await("Copy the topic");
+        assertThat(browser.shows("Delete the topic")).isFalse();
+        assertThat(browser.shows("Delete all records")).isFalse();
+    }
+
+    @Test
     void showsDecodedKeysValuesAndColumnsOrTheReason() {
         open("/topics/orders?from=oldest");
         await("1 of 3 values on this page are not decoded: the registry has no schema with id 4711");

@@ -33,10 +33,20 @@ final class DashboardTableIT {
     private static final String TOPIC = "repairs";
     private static final int PARTITIONS = 3;
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
-    private static final Map<String, String> EAGER_COMPACTION = Map.of("cleanup.policy", "compact", "segment.ms", "300", "min.cleanable.dirty.ratio", "0", "delete.retention.ms", "500");
-    private static final String SHOWN = "return [...document.querySelectorAll('#repairs tbody tr')].map((it) => `${it.cells[0].textContent} ${it.cells[2].textContent}`)";
+    private static final Map<String, String> EAGER_COMPACTION = Map.of(
+            "cleanup.policy",
+            "compact",
+            "segment.ms",
+            "300",
+            "min.cleanable.dirty.ratio",
+            "0",
+            "delete.retention.ms",
+            "500");
+    private static final String SHOWN =
+            "return [...document.querySelectorAll('#repairs tbody tr')].map((it) => `${it.cells[0].textContent} ${it.cells[2].textContent}`)";
 
-    private final List<Integer> httpPorts = Stream.generate(FreePorts::one).limit(3).toList();
+    private final List<Integer> httpPorts =
+            Stream.generate(FreePorts::one).limit(3).toList();
     private final Random random = new Random(1);
 
     @Test
@@ -48,11 +58,14 @@ final class DashboardTableIT {
                 start(nodes, id);
             }
             try (Admin admin = nodes.admin()) {
-                nodes.eventually(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
+                nodes.eventually(
+                        () -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
                 createTopics(admin, new NewTopic(TOPIC, PARTITIONS, (short) 3).configs(EAGER_COMPACTION));
             }
             // The example would start a node of its own if this one were not ready.
-            nodes.eventually(() -> assertThat(Http.get("http://localhost:" + balancer.port() + "/readyz").statusCode()).isEqualTo(200));
+            nodes.eventually(() -> assertThat(Http.get("http://localhost:" + balancer.port() + "/readyz")
+                            .statusCode())
+                    .isEqualTo(200));
             try (ExampleServer site = ExampleServer.start("dashboard", balancer.port())) {
                 browser.open(site.address());
                 browser.until("the table", () -> state(browser).equals("live") && browser.count("#machines li") == 6);
@@ -74,7 +87,8 @@ final class DashboardTableIT {
             nodes.clients().produce(1, i -> new ProducerRecord<>(TOPIC, deleted, null));
             nodes.eventually(TIMEOUT, () -> {
                 nodes.clients().produce(PARTITIONS, i -> new ProducerRecord<>(TOPIC, i, "filler", "{}"));
-                assertThat(nodes.clients().readAll(TOPIC, PARTITIONS)).noneMatch(record -> record.key().equals(deleted));
+                assertThat(nodes.clients().readAll(TOPIC, PARTITIONS))
+                        .noneMatch(record -> record.key().equals(deleted));
             });
             balancer.mend();
             assertShowsTheTopic(browser, nodes);
@@ -88,13 +102,21 @@ final class DashboardTableIT {
 
     private static void awaitInSync(ClusterProcesses nodes) {
         try (Admin admin = nodes.admin()) {
-            nodes.eventually(TIMEOUT, () -> assertThat(ClusterProcesses.describe(admin, TOPIC).partitions()).allMatch(partition -> partition.isr().size() == 3));
+            nodes.eventually(TIMEOUT, () -> assertThat(
+                            ClusterProcesses.describe(admin, TOPIC).partitions())
+                    .allMatch(partition -> partition.isr().size() == 3));
         }
     }
 
     private void changeRepairs(ClusterProcesses nodes) {
         nodes.clients().produce(30, i -> {
-            JsonObject repair = JsonObject.of("status", random.nextBoolean() ? "open" : "done", "machine", "Oven", "problem", "Error " + random.nextInt(1_000));
+            JsonObject repair = JsonObject.of(
+                    "status",
+                    random.nextBoolean() ? "open" : "done",
+                    "machine",
+                    "Oven",
+                    "problem",
+                    "Error " + random.nextInt(1_000));
             return new ProducerRecord<>(TOPIC, "R-" + (100 + random.nextInt(16)), i % 5 == 0 ? null : repair.encode());
         });
     }

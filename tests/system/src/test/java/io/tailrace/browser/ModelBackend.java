@@ -52,7 +52,8 @@ final class ModelBackend implements AutoCloseable {
             int status = 200;
             String body;
             try {
-                JsonObject request = new JsonObject(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+                JsonObject request =
+                        new JsonObject(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
                 body = handle(exchange.getRequestURI().getPath(), request).encode();
             } catch (Exception | AssertionError e) {
                 status = 500;
@@ -71,8 +72,16 @@ final class ModelBackend implements AutoCloseable {
                 return read(topic, request.getInteger("partitions"));
             }
             case "/transact" -> transact(topic, request.getJsonArray("records"), request.getBoolean("commits"));
-            case "/grow" -> admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(request.getInteger("partitions")))).all().get();
-            case "/truncate" -> admin.deleteRecords(Map.of(new TopicPartition(topic, request.getInteger("partition")), RecordsToDelete.beforeOffset(request.getLong("offset")))).all().get();
+            case "/grow" ->
+                admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(request.getInteger("partitions"))))
+                        .all()
+                        .get();
+            case "/truncate" ->
+                admin.deleteRecords(Map.of(
+                                new TopicPartition(topic, request.getInteger("partition")),
+                                RecordsToDelete.beforeOffset(request.getLong("offset"))))
+                        .all()
+                        .get();
             default -> throw new IllegalArgumentException("unknown operation " + path);
         }
         return new JsonArray();
@@ -80,7 +89,15 @@ final class ModelBackend implements AutoCloseable {
 
     private JsonArray read(String topic, int partitions) {
         JsonArray records = new JsonArray();
-        for (var record : clients.readAll(topic, partitions, "isolation.level", "read_committed", "fetch.max.wait.ms", "20", "metric.reporters", "")) {
+        for (var record : clients.readAll(
+                topic,
+                partitions,
+                "isolation.level",
+                "read_committed",
+                "fetch.max.wait.ms",
+                "20",
+                "metric.reporters",
+                "")) {
             Header sender = record.headers().lastHeader("tailrace.sender");
             records.add(new JsonObject()
                     .put("partition", record.partition())
@@ -100,7 +117,8 @@ final class ModelBackend implements AutoCloseable {
             for (int i = 0; i < records.size(); i++) {
                 JsonObject record = records.getJsonObject(i);
                 JsonObject value = record.getJsonObject("value");
-                producer.send(new ProducerRecord<>(topic, record.getString("key"), value == null ? null : value.encode()));
+                producer.send(
+                        new ProducerRecord<>(topic, record.getString("key"), value == null ? null : value.encode()));
             }
             producer.flush();
             if (commits) {
@@ -111,7 +129,13 @@ final class ModelBackend implements AutoCloseable {
         }
         // The markers follow the response, and the writes have settled only after them.
         TransactionState complete = commits ? TransactionState.COMPLETE_COMMIT : TransactionState.COMPLETE_ABORT;
-        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> admin.describeTransactions(List.of(topic)).description(topic).get().state() == complete);
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> admin.describeTransactions(List.of(topic))
+                                .description(topic)
+                                .get()
+                                .state()
+                        == complete);
     }
 
     @Override

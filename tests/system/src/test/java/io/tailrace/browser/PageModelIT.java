@@ -24,17 +24,28 @@ import org.junit.jupiter.api.io.TempDir;
 final class PageModelIT {
 
     private static final int FIRST_SEED = Integer.getInteger("tailrace.seed", 1);
-    private static final int SEEDS = Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? 12 : 1);
+    private static final int SEEDS =
+            Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? 12 : 1);
 
     @Test
     void eachLiveViewEqualsTheLog(@TempDir Path dir) throws Exception {
         Path checks = NodeTools.file("ws").getParent().getParent();
-        try (BrokerFixture node = BrokerFixture.start(dir, "http.authentication", "basic", "auto.create.topics.enable", "false", "log.cleaner.backoff.ms", "200", "log.retention.check.interval.ms", "200");
+        try (BrokerFixture node = BrokerFixture.start(
+                        dir,
+                        "http.authentication",
+                        "basic",
+                        "auto.create.topics.enable",
+                        "false",
+                        "log.cleaner.backoff.ms",
+                        "200",
+                        "log.retention.check.interval.ms",
+                        "200");
                 Admin admin = node.admin();
                 ModelBackend backend = new ModelBackend(node)) {
             addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
 
-            Command.Result result = Command.of("node", "model/run.js", node.web(), backend.url(), "" + FIRST_SEED, "" + SEEDS)
+            Command.Result result = Command.of(
+                            "node", "model/run.js", node.web(), backend.url(), "" + FIRST_SEED, "" + SEEDS)
                     .in(checks)
                     .timeout(Duration.ofSeconds(300 + 10L * SEEDS))
                     .run();

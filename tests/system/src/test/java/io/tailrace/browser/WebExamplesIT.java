@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.browser;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
-import io.tailrace.support.Golden;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
