@@ -93,18 +93,30 @@ final class FinishedWorkIT {
     void newRecordsAtFinishedOffsetsAreProcessed() throws Exception {
         TopicPartition restored = node.topic("restored", 1);
         List<ConsumerRecord<String, String>> old = node.readAll("orders", 1);
-        node.produce(5, i -> new ProducerRecord<>("restored", 0, i < 3 ? old.get(i).timestamp() : old.getLast().timestamp() + 1, "k" + i, "v"));
-        admin.alterConsumerGroupOffsets("restored", Map.of(restored, commit)).all().get();
+        node.produce(
+                5,
+                i -> new ProducerRecord<>(
+                        "restored",
+                        0,
+                        i < 3 ? old.get(i).timestamp() : old.getLast().timestamp() + 1,
+                        "k" + i,
+                        "v"));
+        admin.alterConsumerGroupOffsets("restored", Map.of(restored, commit))
+                .all()
+                .get();
         assertThat(remainingWork("restored", restored)).contains(1L, 3L, 4L);
     }
 
     @Test
     void kafkasToolAndConsumerReadTheOffset() throws Exception {
         store("stock", commit);
-        assertThat(groupsTool("--describe --group stock")).anyMatch(line -> line.matches("stock +orders +0 +1 +5 +4 .*"));
+        assertThat(groupsTool("--describe --group stock"))
+                .anyMatch(line -> line.matches("stock +orders +0 +1 +5 +4 .*"));
         try (var consumer = node.stringConsumer("group.id", "stock")) {
             consumer.assign(List.of(ORDERS));
-            assertThat(StockClients.readAll(consumer)).extracting(ConsumerRecord::offset).containsExactly(1L, 2L, 3L, 4L);
+            assertThat(StockClients.readAll(consumer))
+                    .extracting(ConsumerRecord::offset)
+                    .containsExactly(1L, 2L, 3L, 4L);
         }
     }
 
@@ -116,9 +128,14 @@ final class FinishedWorkIT {
         String reset = "--reset-offsets --execute --topic orders --group " + way;
         switch (way) {
             case "command" ->
-                assertThat(TypedLine.run(node.address(), new byte[0], "groups", "reset", way, "--to", "1", "--yes").code()).isZero();
+                assertThat(TypedLine.run(node.address(), new byte[0], "groups", "reset", way, "--to", "1", "--yes")
+                                .code())
+                        .isZero();
             case "console" ->
-                assertThat(Http.post("http://127.0.0.1:" + node.httpPort() + "/v1/admin/groups/console/offsets", "{\"to\":{\"offset\":1}}").statusCode())
+                assertThat(Http.post(
+                                        "http://127.0.0.1:" + node.httpPort() + "/v1/admin/groups/console/offsets",
+                                        "{\"to\":{\"offset\":1}}")
+                                .statusCode())
                         .isEqualTo(200);
             case "kafka-to-offset" -> groupsTool(reset + " --to-offset 1");
             default -> groupsTool(reset + " --to-current");
@@ -127,7 +144,8 @@ final class FinishedWorkIT {
     }
 
     private static List<String> groupsTool(String arguments) {
-        KafkaTools.Result result = tools.run("kafka-consumer-groups", (arguments + " --bootstrap-server " + node.address()).split(" "));
+        KafkaTools.Result result =
+                tools.run("kafka-consumer-groups", (arguments + " --bootstrap-server " + node.address()).split(" "));
         assertThat(result.code()).as(result.printed()).isZero();
         return result.lines();
     }

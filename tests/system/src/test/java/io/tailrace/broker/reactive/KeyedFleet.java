@@ -140,7 +140,9 @@ final class KeyedFleet implements AutoCloseable {
         int order = Integer.parseInt(words[3]);
         int next = nextByKey.getOrDefault(key, 0);
         if (words[0].equals("begin")) {
-            assertThat(callByKey.put(key, line)).as("the call that overlaps '%s'", line).isNull();
+            assertThat(callByKey.put(key, line))
+                    .as("the call that overlaps '%s'", line)
+                    .isNull();
             assertThat(order).as("'%s' skips an order", line).isLessThanOrEqualTo(next);
             workers.add(words[1]);
             return;

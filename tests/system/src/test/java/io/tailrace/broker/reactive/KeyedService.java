@@ -32,21 +32,27 @@ public final class KeyedService {
         Vertx vertx = Vertx.vertx();
         TailraceClient client = TailraceClient.create(vertx, ClientOptions.of(args[0]));
         OutputStream journal = Files.newOutputStream(Path.of(args[1]), StandardOpenOption.APPEND);
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> client.close(Duration.ofMinutes(1)).await().indefinitely()));
+        Runtime.getRuntime()
+                .addShutdownHook(new Thread(
+                        () -> client.close(Duration.ofMinutes(1)).await().indefinitely()));
         var processing = client.consumer(strings(), strings()).process("workers", "orders", order -> {
             String call = args[2] + " " + order.key() + " " + order.value().strip();
             append(journal, "begin " + call);
-            boolean isSlow = order.key().length() == 2 && Files.exists(Path.of(args[1]).resolveSibling("slow"));
+            boolean isSlow =
+                    order.key().length() == 2 && Files.exists(Path.of(args[1]).resolveSibling("slow"));
             return Uni.createFrom()
                     .emitter(done -> vertx.setTimer(isSlow ? 500 : Long.parseLong(args[3]), done::complete))
                     .invoke(() -> append(journal, "end " + call));
         });
         System.out.println("waiting for the input to close");
         System.in.transferTo(OutputStream.nullOutputStream());
-        (args[4].equals("by-key") ? processing.inParallel(64).byKey() : processing).run().subscribe().with(ended -> {}, failure -> {
-            System.out.println("ended by " + failure);
-            Runtime.getRuntime().halt(1);
-        });
+        (args[4].equals("by-key") ? processing.inParallel(64).byKey() : processing)
+                .run()
+                .subscribe()
+                .with(ended -> {}, failure -> {
+                    System.out.println("ended by " + failure);
+                    Runtime.getRuntime().halt(1);
+                });
     }
 
     private static void append(OutputStream journal, String line) {

@@ -42,8 +42,12 @@ final class ProcessingFleetIT {
     private static final int PORTION = FULL ? 9_100 : 300;
     private static final int WORK_MS = 3;
     private static final String[] SETTINGS = {
-        "group.consumer.heartbeat.interval.ms", "500", "group.consumer.min.heartbeat.interval.ms", "500",
- "offsets.topic.num.partitions", "3"
+        "group.consumer.heartbeat.interval.ms",
+        "500",
+        "group.consumer.min.heartbeat.interval.ms",
+        "500",
+        "offsets.topic.num.partitions",
+        "3"
     };
 
     @TempDir
@@ -61,7 +65,8 @@ final class ProcessingFleetIT {
             for (int node = 1; node <= 3; node++) {
                 nodes.start(node, SETTINGS);
             }
-            nodes.eventually(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
+            nodes.eventually(
+                    () -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
             StockClients.createTopics(admin, new NewTopic("orders", PARTITIONS, (short) 3));
             StockClients clients = nodes.clients();
             fleet.setSlow(!FULL); // a small backlog would be gone before each event
@@ -82,7 +87,8 @@ final class ProcessingFleetIT {
                 nodes.start(i, SETTINGS);
                 nodes.eventually(() -> {
                     for (String topic : List.of("orders", "__consumer_offsets")) {
-                        assertThat(ClusterProcesses.describe(admin, topic).partitions()).allMatch(it -> it.isr().size() == 3);
+                        assertThat(ClusterProcesses.describe(admin, topic).partitions())
+                                .allMatch(it -> it.isr().size() == 3);
                     }
                 });
             }
@@ -137,10 +143,20 @@ final class ProcessingFleetIT {
     private Path compileAgainstRelease(String libraries) throws IOException {
         Path classes = Files.createDirectory(dir.resolve("classes"));
         Path api = Golden.REPOSITORY.resolve("client/tests/src/test/resources/released-api.jar");
-        Path source = Golden.REPOSITORY.resolve("tests/system/src/test/java/" + KeyedService.class.getName().replace('.', '/') + ".java");
+        Path source = Golden.REPOSITORY.resolve(
+                "tests/system/src/test/java/" + KeyedService.class.getName().replace('.', '/') + ".java");
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
         int status = ToolProvider.getSystemJavaCompiler()
-                .run(null, null, errors, "-proc:none", "-d", classes.toString(), "-cp", api + File.pathSeparator + libraries, source.toString());
+                .run(
+                        null,
+                        null,
+                        errors,
+                        "-proc:none",
+                        "-d",
+                        classes.toString(),
+                        "-cp",
+                        api + File.pathSeparator + libraries,
+                        source.toString());
         assertThat(status).as(errors.toString(UTF_8)).isZero();
         return classes;
     }
@@ -154,7 +170,9 @@ final class ProcessingFleetIT {
     private void addBacklogUntilWorking(StockClients clients, KeyedFleet fleet, String name) {
         long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
         do {
-            assertThat(deadlineNs - System.nanoTime()).as("%s gets no records", name).isPositive();
+            assertThat(deadlineNs - System.nanoTime())
+                    .as("%s gets no records", name)
+                    .isPositive();
             addBacklog(clients, fleet);
         } while (!fleet.hasWorked(name));
     }
@@ -174,6 +192,7 @@ final class ProcessingFleetIT {
                     .isEqualTo(sent));
         }
         fleet.stopAll();
-        System.out.printf("%d orders finished, %d repeated%n", sent, fleet.repeats().size());
+        System.out.printf(
+                "%d orders finished, %d repeated%n", sent, fleet.repeats().size());
     }
 }
