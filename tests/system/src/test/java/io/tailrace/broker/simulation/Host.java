@@ -94,6 +94,10 @@ final class Host {
         return cluster.scheduler.nowMs() < fencedUntilMs;
     }
 
+    private long clockAheadMs() {
+        return clockSkewMs + (cluster.plan.scenario().kind() == Scenario.Kind.UNSEEN_CLOCK_STEPS ? 0 : clockStepMs);
+    }
+
     boolean hasSteppedClock() {
         return clockStepMs != 0;
     }
@@ -111,7 +115,7 @@ final class Host {
         cluster.scheduler.log("START node " + id);
         cluster.network.setPower(id, true);
         SimNode started = new SimNode(
-                cluster, new SimProcess(cluster.scheduler, id, () -> clockSkewMs + clockStepMs), config, disk);
+                cluster, new SimProcess(cluster.scheduler, id, this::clockAheadMs), config, disk);
         node = started;
         started.start(failure -> onFailure(started, failure));
     }

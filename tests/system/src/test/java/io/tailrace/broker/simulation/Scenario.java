@@ -49,6 +49,8 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         HANGING_STORE,
         /** Wall clocks step. There is no other fault. */
         CLOCK_STEPS,
+        /** The control run for {@link #CLOCK_STEPS}: the same events, but the nodes see no step. */
+        UNSEEN_CLOCK_STEPS,
         /** The leader of the schemas is replaced, and neither it nor a node that reads from it learns of that. */
         REPLACED_SCHEMA_LEADER,
         /** Each node stops cleanly and starts again, and a preferred election follows. */

@@ -90,7 +90,7 @@ public final class Simulation {
                 host.stop().onComplete(stopped -> host.start()); // starts the first new epochs
                 Situations.inject(scenario.durationMs());
             }
-            case CLOCK_STEPS -> stepClocks(scenario.durationMs());
+            case CLOCK_STEPS, UNSEEN_CLOCK_STEPS -> stepClocks(scenario.durationMs());
             case HANGING_STORE -> hangStore(scenario.durationMs());
             case REPLACED_SCHEMA_LEADER -> replaceSchemaLeader(scenario.durationMs());
             case ROLLING_RESTART, REASSIGNMENTS, DEMOTED_LEADER ->

@@ -121,7 +121,7 @@ final class TransactionalProducer {
                 .map(error ->
                         error == Errors.NETWORK_EXCEPTION && !hasOwnEpochs ? Errors.TRANSACTION_ABORTABLE : error);
         return previous.compose(
-                        error -> error != Errors.NONE ? previous : client.retry(workload.maxAttempts(), attempt))
+                        error -> error != Errors.NONE ? previous : client.retry(20, attempt))
                 .onSuccess(error -> {
                     if (error == Errors.NONE) {
                         workload.onStep(activity);

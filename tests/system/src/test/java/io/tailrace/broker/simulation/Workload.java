@@ -148,11 +148,6 @@ final class Workload {
         return ++lastValue;
     }
 
-    /** Returns how often a transaction sends a request. On the slow disks of a run with clock steps, markers take seconds. */
-    int maxAttempts() {
-        return cluster.plan.scenario().kind() == Scenario.Kind.CLOCK_STEPS ? 60 : 20;
-    }
-
     int maxBatchRecords() {
         return cluster.plan.sizes().maxBatchRecords();
     }
