@@ -114,8 +114,7 @@ final class Host {
         }
         cluster.scheduler.log("START node " + id);
         cluster.network.setPower(id, true);
-        SimNode started = new SimNode(
-                cluster, new SimProcess(cluster.scheduler, id, this::clockAheadMs), config, disk);
+        SimNode started = new SimNode(cluster, new SimProcess(cluster.scheduler, id, this::clockAheadMs), config, disk);
         node = started;
         started.start(failure -> onFailure(started, failure));
     }

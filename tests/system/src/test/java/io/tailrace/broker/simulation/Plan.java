@@ -157,7 +157,8 @@ record Plan(
             case FAULTS -> drawn(scenario, plain.pace.forManyClients(), random);
             case AIMED_FAULTS -> plain.exposing(scenario.mistake(), random);
             // Frequent steps and slow syncs, so that steps meet waiting requests and followers that are behind.
-            case CLOCK_STEPS, UNSEEN_CLOCK_STEPS -> plain.with(CLOCK_STEP).with(new Pace(2, 300, 60, 100_000_000, 500_000));
+            case CLOCK_STEPS, UNSEEN_CLOCK_STEPS ->
+                plain.with(CLOCK_STEP).with(new Pace(2, 300, 60, 100_000_000, 500_000));
             case HANGING_STORE -> plain.with(Feature.TIERING).with(new Sizes(100_000, 3, Sizes.PLAIN.localRetention));
             case REPLACED_SCHEMA_LEADER -> plain.withNodes(5, random).with(Feature.SCHEMAS);
             default -> plain;

@@ -121,9 +121,15 @@ class SimulationTest {
 
         if (!report.violations().isEmpty()) {
             // On the slow disks, a transaction rarely runs out of attempts. It must then do so without the steps too.
-            Report control = SIMULATOR.run(new Scenario(Scenario.Kind.UNSEEN_CLOCK_STEPS, seed, 25_000, Mistake.NONE), directory);
-            assertThat(report.violations()).as(() -> describe(report)).allMatch(violation -> violation.contains(TransactionalProducer.FAILED)).isEqualTo(control.violations());
-            assertThat(report.counts()).containsEntry(TransactionalProducer.FAILED, control.counts().get(TransactionalProducer.FAILED));
+            Report control = SIMULATOR.run(
+                    new Scenario(Scenario.Kind.UNSEEN_CLOCK_STEPS, seed, 25_000, Mistake.NONE), directory);
+            assertThat(report.violations())
+                    .as(() -> describe(report))
+                    .allMatch(violation -> violation.contains(TransactionalProducer.FAILED))
+                    .isEqualTo(control.violations());
+            assertThat(report.counts())
+                    .containsEntry(
+                            TransactionalProducer.FAILED, control.counts().get(TransactionalProducer.FAILED));
         }
         assertThat(report.counts()).containsKey(SimFault.CLOCK_STEP.name());
     }

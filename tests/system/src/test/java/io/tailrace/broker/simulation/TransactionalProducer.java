@@ -120,8 +120,7 @@ final class TransactionalProducer {
         Supplier<Future<Errors>> attempt = () -> Client.orNetworkError(request.get())
                 .map(error ->
                         error == Errors.NETWORK_EXCEPTION && !hasOwnEpochs ? Errors.TRANSACTION_ABORTABLE : error);
-        return previous.compose(
-                        error -> error != Errors.NONE ? previous : client.retry(20, attempt))
+        return previous.compose(error -> error != Errors.NONE ? previous : client.retry(20, attempt))
                 .onSuccess(error -> {
                     if (error == Errors.NONE) {
                         workload.onStep(activity);
