@@ -15,6 +15,7 @@ class AddressesTest {
                         Addresses.gateway(12),
                         Addresses.presence(12),
                         Addresses.signals(12),
+                        Addresses.polling(12),
                         Addresses.audience(12),
                         Addresses.schemas(12),
                         Addresses.backup(12),
