@@ -4,6 +4,8 @@ package io.tailrace.gateway.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.Filter;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -52,6 +54,23 @@ class DeflateTest {
     void aHeadOfItsOwnAndASharedPieceAreOneMessageOfAnyLength(int length) throws Exception {
         assertComesBack(text(length));
         assertComesBack(noise(length));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10_000})
+    void aCompressedRowsFrameEqualsThePlainOne(int keys) throws Exception {
+        assertThat(inflate.unpacked(rowsFrame(keys, true), MOST)).isEqualTo(rowsFrame(keys, false));
+    }
+
+    private static byte[] rowsFrame(int keys, boolean packed) {
+        View view = new View(Encoding.JSON_FRAME, Filter.ALL, packed);
+        RowsWriter rows = new RowsWriter(view, new Credit.Grant(keys, MOST));
+        for (int i = 0; i < keys; i++) {
+            rows.remove(StandardCharsets.UTF_8.encode("key-" + i));
+        }
+        return Buffer.buffer(RowsWriter.head(7, view))
+                .appendBuffer(rows.take(true, "live", "-"))
+                .getBytes();
     }
 
     @Test
