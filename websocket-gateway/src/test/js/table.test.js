@@ -91,7 +91,7 @@ test('a filtered table that exceeds the node continues as a partial one', async 
 test('a feed with latest-per-key from earliest is a table, with all options of a subscription', async (t) => {
   const node = scripted(t);
   let view;
-  follow(node.client, 't', { mode: 'latest-per-key', from: 'earliest', limit: 2, keyPartitions: 3, presence: {}, onGap: () => {} }, (next) => (view = next));
+  follow(node.client, 't', { mode: 'latest-per-key', from: 'earliest', limit: 2, keyPartitions: 3, group: undefined, presence: {}, onGap: () => {} }, (next) => (view = next));
   const { id, type } = await node.opening(1);
   node.say(rowsFrame({ a: 1, b: 2, c: 3 }, { id, reset: true }));
   await until(() => view?.state === 'live');

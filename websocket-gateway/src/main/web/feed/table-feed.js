@@ -14,7 +14,7 @@ export class TableFeed {
    * @param {Record<string, any>} options those of a subscription. A table needs no `keyPartitions`, as it has only one position
    * @param {import('./shared-feed.js').Sink} sink
    */
-  constructor(client, topic, { limit, from, mode, keyPartitions, presence, ...options }, sink) {
+  constructor(client, topic, { limit, from, mode, group, keyPartitions, presence, ...options }, sink) {
     checkLimit(limit);
     this.#limit = limit;
     this.#sink = sink;
