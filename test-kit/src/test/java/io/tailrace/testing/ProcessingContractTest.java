@@ -95,6 +95,15 @@ class ProcessingContractTest extends ProcessingFixture {
     }
 
     @Test
+    void theLongestTimeoutsMeanNone() {
+        write(0, "k", "paid");
+        Duration longest = Duration.ofMillis(Long.MAX_VALUE);
+        run(process("records", order -> after(1)).withTimeout(longest).withRevokeTimeout(longest).run());
+        awaitCommitted(1);
+        assertThat(trouble()).isEmpty();
+    }
+
+    @Test
     void aTimeoutInterruptsBlockingWorkAndWaitsForIt() {
         write(0, "k", "paid");
         write(0, "k", "shipped");
