@@ -98,7 +98,10 @@ class ProcessingContractTest extends ProcessingFixture {
     void theLongestTimeoutsMeanNone() {
         write(0, "k", "paid");
         Duration longest = Duration.ofMillis(Long.MAX_VALUE);
-        run(process("records", order -> after(1)).withTimeout(longest).withRevokeTimeout(longest).run());
+        run(process("records", order -> after(1))
+                .withTimeout(longest)
+                .withRevokeTimeout(longest)
+                .run());
         awaitCommitted(1);
         assertThat(trouble()).isEmpty();
     }
