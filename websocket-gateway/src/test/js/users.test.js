@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Login } from '../../main/web/client/login.js';
 import { follow, followMembers } from '../../main/web/feed.js';
 import { deferred, rowsFrame, scripted, settled, until } from './mock-server.js';
 
@@ -111,4 +112,17 @@ test('a new login revives the feeds that an expired one has failed', async (t) =
   await it.client.refreshToken();
   await it.opening(6);
   assert.deepEqual([it.client.state, it.view.error, room.error, it.sent('sub').at(-1).presence], ['connected', undefined, undefined, { data: { away: true } }]);
+});
+
+test('a node that ignores the token, as it needs no login, is no change of user', () => {
+  const errors = [];
+  const login = new Login(jwt('a'), (error) => errors.push(error.code));
+  for (const user of ['a', 'anonymous', 'a']) login.welcomed(user, true);
+  assert.deepEqual(errors, []);
+
+  login.replace(undefined);
+  login.welcomed('b', true);
+  login.replace(jwt('a'));
+  login.welcomed('a', true);
+  assert.deepEqual(errors, ['user-changed', 'user-changed']);
 });

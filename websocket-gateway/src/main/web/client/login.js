@@ -27,6 +27,9 @@ export class Login {
   #claimed;
   /** @type {string | undefined} */
   #welcomed;
+  /** True if the current token names its user. */
+  #hasClaims = false;
+  #hadClaimsAtWelcome = false;
   #handoverUntil = -Infinity;
   #onEnd;
 
@@ -47,7 +50,7 @@ export class Login {
   replace(source) {
     this.source = source;
     this.lastToken = this.loggedOut = undefined;
-    if (typeof source === 'string') this.#checkClaims(source);
+    if (typeof source !== 'function') this.#checkClaims(source);
   }
 
   logout() {
@@ -97,13 +100,18 @@ export class Login {
   welcomed(user, isNewConnection) {
     const before = this.#welcomed;
     this.#welcomed = user ?? before;
-    if (isNewConnection && before !== undefined && before !== this.#welcomed) this.#changed();
+    // A node without logins may ignore the token and name the anonymous user, so claims take precedence.
+    const isKnown = this.#hasClaims && this.#hadClaimsAtWelcome;
+    this.#hadClaimsAtWelcome = this.#hasClaims;
+    if (isNewConnection && !isKnown && before !== undefined && before !== this.#welcomed) this.#changed();
   }
 
   /** @param {string | undefined} token */
   #checkClaims(token) {
     const before = this.#claimed;
-    const now = (this.#claimed = claimedUser(token) ?? before);
+    const claims = claimedUser(token);
+    this.#hasClaims = claims !== undefined;
+    const now = (this.#claimed = claims ?? before);
     if (!before || (before.account === now.account && before.name === now.name)) return;
     this.#welcomed = undefined;
     // As at the node, a visitor without a name may get one.
