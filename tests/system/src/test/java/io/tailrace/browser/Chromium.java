@@ -4,6 +4,7 @@ package io.tailrace.browser;
 import static io.tailrace.support.Eventually.TIMEOUT;
 
 import io.tailrace.support.Eventually;
+import io.tailrace.support.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,8 +85,9 @@ final class Chromium implements AutoCloseable {
         options.setCapability("goog:loggingPrefs", logs);
         driver = new ChromeDriver(
                 new ChromeDriverService.Builder()
+                        // Selenium would choose among the ports that starting nodes are about to bind.
+                        .usingPort(FreePorts.one())
                         .usingDriverExecutable(onPath("chromedriver"))
-                        .usingAnyFreePort()
                         .build(),
                 options);
     }
