@@ -7,8 +7,7 @@ import java.net.JarURLConnection;
 import java.net.URI;
 import java.net.URL;
 import java.nio.file.AtomicMoveNotSupportedException;
-import java.nio.file.DirectoryNotEmptyException;
-import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -65,12 +64,16 @@ final class NodeFiles {
     }
 
     /** Moves the unpacked files into place, unless another JVM has done so meanwhile. */
-    private static void publish(Path fresh, Path home) throws IOException {
+    static void publish(Path fresh, Path home) throws IOException {
         try {
             Files.move(fresh, home, StandardCopyOption.ATOMIC_MOVE);
         } catch (AtomicMoveNotSupportedException e) {
             Files.move(fresh, home);
-        } catch (FileAlreadyExistsException | DirectoryNotEmptyException e) {
+        } catch (FileSystemException e) {
+            // The exception's type for an existing target depends on the operating system.
+            if (!Files.exists(home.resolve(MAIN_JAR))) {
+                throw e;
+            }
             TemporaryFiles.delete(fresh);
         }
     }
