@@ -25,11 +25,11 @@ export class Page {
   #proxy;
   #topics;
 
-  async open({ nodeUrl, topics, token, usesFallback }) {
-    const { hostname, port } = new URL(nodeUrl);
+  async open({ balancer, topics, token, usesFallback }) {
     this.#topics = topics;
     this.#proxy = createServer({ noDelay: true }, (inbound) => {
       if (!this.isOnline) return void inbound.resetAndDestroy();
+      const { hostname, port } = balancer.next();
       const outbound = createConnection({ host: hostname, port, noDelay: true });
       this.#forward(inbound, outbound);
       this.#forward(outbound, inbound);

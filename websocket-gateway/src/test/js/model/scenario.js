@@ -8,7 +8,11 @@ import { Page } from './page.js';
 import { contents, currentRows } from './views.js';
 
 const ROUNDS = 3;
+/** Each round in a cluster restarts two nodes. */
+const CLUSTER_ROUNDS = 2;
 const TIMEOUT_MS = 60_000;
+/** In a cluster, pauses spread the steps of a round over the time of its fault. */
+const MAX_PAUSE_MS = 1_200;
 const OWNERS = ['ann', 'bob', 'all', 'team'];
 const COMMON_STEPS = ['write', 'write', 'write', 'chat', 'publish', 'cut', 'goOffline'];
 /** A seed uses about half of these, so that one fault does not hide the others. */
@@ -31,6 +35,7 @@ async function eventually(assertions, pauseMs = 25) {
 export class Scenario {
   trace = [];
   #backend;
+  #balancer;
   #seed;
   #draws = 0;
   #nextId = 0;
@@ -46,8 +51,9 @@ export class Scenario {
   /** Records can leave the log without a write, and tables notice that only after a moment. */
   #mayShrink = false;
 
-  constructor(backend, seed) {
+  constructor(backend, balancer, seed) {
     this.#backend = backend;
+    this.#balancer = balancer;
     this.#seed = seed;
     this.#topics = { orders: `orders-${seed}`, chat: `chat-${seed}` };
   }
@@ -57,16 +63,14 @@ export class Scenario {
     this.#isCompacted = steps.includes('compact');
     await this.#createOrders();
     await this.#backend.http('admin/topics', { name: this.#topics.chat, partitions: 1 });
+    await eventually(() => this.#backend.checkKnown(this.#topics.chat));
     await this.write();
     this.trace.push(this.#usesFallback ? 'fallback' : 'websocket');
     this.#page = await this.#openPage();
     try {
       await this.#awaitLive(this.#page);
-      for (let round = 0; round < ROUNDS; round++) {
-        for (let left = 3 + this.#below(8); left > 0; left--) {
-          this.trace.push(this.#oneOf(steps));
-          await this[this.trace.at(-1)]();
-        }
+      for (let round = 0; round < (this.#backend.isCluster ? CLUSTER_ROUNDS : ROUNDS); round++) {
+        await (this.#backend.isCluster ? this.#backend.faults.during(() => this.#takeSteps(steps)) : this.#takeSteps(steps));
         this.trace.push('check');
         await this.#check();
       }
@@ -75,6 +79,14 @@ export class Scenario {
       this.#page.close();
     }
     for (const topic of Object.values(this.#topics)) await this.#backend.http(`admin/topics/${topic}`, undefined, 'DELETE');
+  }
+
+  async #takeSteps(steps) {
+    for (let left = 3 + this.#below(8); left > 0; left--) {
+      if (this.#backend.isCluster) await sleep(this.#below(MAX_PAUSE_MS));
+      this.trace.push(this.#oneOf(steps));
+      await this[this.trace.at(-1)]();
+    }
   }
 
   write() {
@@ -170,8 +182,9 @@ export class Scenario {
   /** Reads a key in pieces, each from the tokens of the piece before. */
   async resumeFromTokens() {
     const key = `all-${this.#nextId}`;
-    const expected = Array.from({ length: 20 }, (none, i) => this.#nextId + i);
+    let expected = Array.from({ length: 20 }, (none, i) => this.#nextId + i);
     await this.chat(expected.length, key);
+    if (this.#backend.isCluster) expected = (await this.#read('chat')).filter((it) => it.key === key).map((it) => JSON.parse(it.value).id);
     this.#page.isOnline = true;
     const taken = [];
     for (let from = 'earliest'; taken.length < expected.length; ) {
@@ -230,7 +243,11 @@ export class Scenario {
 
   async #compareGet(log) {
     const key = 'all-0';
-    const record = await this.#page.client.get(this.#topics.orders, key);
+    const record = await this.#page.client.get(this.#topics.orders, key).catch((error) => {
+      // The page must repeat a request that meets a change of leader. A failed assertion does that.
+      assert.ok(!this.#backend.isCluster || error.code !== 'unavailable', `get of ${key} stays unavailable: ${error.message}`);
+      throw error;
+    });
     assert.equal(record?.value ?? null, currentRows(log).find((it) => it.key === key)?.value ?? null, `get of ${key} differs from the log`);
   }
 
@@ -271,7 +288,7 @@ export class Scenario {
       const grants = Object.entries(this.#topics).map(([kind, topic]) => ({ topic, keys: this.#owners(kind).map((owner) => `${owner}-*`) }));
       return (await this.#backend.http('tokens', { name: `${this.#user}${this.#seed}`, grants })).token;
     };
-    return new Page().open({ nodeUrl: this.#backend.nodeUrl, topics: this.#topics, token, usesFallback: this.#usesFallback });
+    return new Page().open({ balancer: this.#balancer, topics: this.#topics, token, usesFallback: this.#usesFallback });
   }
 
   get #usesFallback() {

@@ -23,18 +23,26 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.header.Header;
 import org.awaitility.Awaitility;
 
 /** Offers Kafka's stock clients to the page's model over HTTP, so that the expected views do not come from the gateway under test. */
 final class ModelBackend implements AutoCloseable {
 
+    /** Injects a fault, and returns when it is over. */
+    interface Faults {
+        void disturb() throws IOException;
+    }
+
+    private final Faults faults;
     private final StockClients clients;
     private final Admin admin;
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final HttpServer server;
 
-    ModelBackend(StockClients clients) throws IOException {
+    ModelBackend(StockClients clients, Faults faults) throws IOException {
+        this.faults = faults;
         this.clients = clients;
         admin = clients.admin();
         server = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
@@ -56,7 +64,7 @@ final class ModelBackend implements AutoCloseable {
                         new JsonObject(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
                 body = handle(exchange.getRequestURI().getPath(), request).encode();
             } catch (Exception | AssertionError e) {
-                status = 500;
+                status = e.getCause() instanceof InvalidPartitionsException ? 409 : 500;
                 body = e.toString();
             }
             byte[] bytes = body.getBytes(UTF_8);
@@ -65,12 +73,14 @@ final class ModelBackend implements AutoCloseable {
         }
     }
 
-    private JsonArray handle(String path, JsonObject request) throws ExecutionException, InterruptedException {
+    private JsonArray handle(String path, JsonObject request)
+            throws IOException, ExecutionException, InterruptedException {
         String topic = request.getString("topic");
         switch (path) {
             case "/read" -> {
                 return read(topic, request.getInteger("partitions"));
             }
+            case "/disturb" -> faults.disturb();
             case "/transact" -> transact(topic, request.getJsonArray("records"), request.getBoolean("commits"));
             case "/grow" ->
                 admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(request.getInteger("partitions"))))

@@ -8,6 +8,9 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.support.Command;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.junit.jupiter.api.Tag;
@@ -16,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the page's model, {@code model/run.js}, against a real node. {@code -Dtailrace.seeds=500} runs more seeds, and
+ * Runs the page's model, {@code model/run.js}, against real nodes. {@code -Dtailrace.seeds=500} runs more seeds, and
  * {@code -Dtailrace.seed=17} sets the first. A seed fixes the steps, but not their timing.
  */
 @Timeout(7_200)
@@ -24,35 +27,54 @@ import org.junit.jupiter.api.io.TempDir;
 final class PageModelIT {
 
     private static final int FIRST_SEED = Integer.getInteger("tailrace.seed", 1);
-    private static final int SEEDS =
-            Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? 12 : 1);
+    private static final List<String> SETTINGS = List.of(
+            "http.authentication", "basic",
+            "auto.create.topics.enable", "false",
+            "log.cleaner.backoff.ms", "200",
+            "log.retention.check.interval.ms", "200");
 
     @Test
     void eachLiveViewEqualsTheLog(@TempDir Path dir) throws Exception {
-        Path checks = NodeTools.file("ws").getParent().getParent();
-        try (BrokerFixture node = BrokerFixture.start(
-                        dir,
-                        "http.authentication",
-                        "basic",
-                        "auto.create.topics.enable",
-                        "false",
-                        "log.cleaner.backoff.ms",
-                        "200",
-                        "log.retention.check.interval.ms",
-                        "200");
+        try (BrokerFixture node = BrokerFixture.start(dir, SETTINGS.toArray(String[]::new));
                 Admin admin = node.admin();
-                ModelBackend backend = new ModelBackend(node)) {
+                ModelBackend backend = new ModelBackend(node, () -> {})) {
             addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
 
-            Command.Result result = Command.of(
-                            "node", "model/run.js", node.web(), backend.url(), "" + FIRST_SEED, "" + SEEDS)
-                    .in(checks)
-                    .timeout(Duration.ofSeconds(300 + 10L * SEEDS))
-                    .run();
-
-            System.out.println(result.output());
-            assertThat(result.exitCode()).as(result.output()).isZero();
-            assertThat(result.output()).contains(SEEDS + " of " + SEEDS + " seeds passed");
+            run(node.web(), backend, seeds(12), List.of(), () -> "");
         }
+    }
+
+    @Test
+    void gatewaysStartStopAndDieWhileLeadersChange(@TempDir Path dir) throws Exception {
+        try (ModelCluster cluster = new ModelCluster(dir, SETTINGS)) {
+            cluster.start();
+            try (Admin admin = cluster.clients().admin();
+                    ModelBackend backend = new ModelBackend(cluster.clients(), cluster::disturb)) {
+                addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
+                cluster.awaitLogin("shop:secret");
+
+                run(cluster.web(1), backend, seeds(3), cluster.gateways(), cluster::outputs);
+            }
+            assertThat(cluster.faults()).isGreaterThanOrEqualTo(2);
+        }
+    }
+
+    private static int seeds(int byDefault) {
+        return Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? byDefault : 1);
+    }
+
+    private static void run(String node, ModelBackend backend, int seeds, List<String> gateways, Supplier<String> logs)
+            throws Exception {
+        List<String> command =
+                new ArrayList<>(List.of("node", "model/run.js", node, backend.url(), "" + FIRST_SEED, "" + seeds));
+        command.addAll(gateways);
+        Command.Result result = Command.of(command)
+                .in(NodeTools.file("ws").getParent().getParent())
+                .timeout(Duration.ofSeconds((gateways.isEmpty() ? 300 : 600) + 10L * seeds))
+                .run();
+
+        System.out.println(result.output());
+        assertThat(result.exitCode()).as(() -> result.output() + logs.get()).isZero();
+        assertThat(result.output()).contains(seeds + " of " + seeds + " seeds passed");
     }
 }
