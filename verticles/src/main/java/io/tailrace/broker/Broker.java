@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.netty.handler.ssl.SslContext;
 import io.tailrace.broker.access.Gatekeeper;
 import io.tailrace.broker.access.HttpGate;
 import io.tailrace.broker.bus.Bus;
@@ -17,9 +18,9 @@ import io.tailrace.broker.metrics.Scrape;
 import io.tailrace.broker.net.KafkaWebSockets;
 import io.tailrace.broker.net.ListenerDependencies;
 import io.tailrace.broker.net.RequestBudget;
-import io.tailrace.broker.net.ServerTls;
 import io.tailrace.broker.peer.DirectMembership;
 import io.tailrace.broker.time.Metronome;
+import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.admin.Traffic;
@@ -162,7 +163,7 @@ public final class Broker {
     }
 
     private static NodeTls tls(ClusterConfig cluster) {
-        return NodeTls.of(cluster.secret(), cluster.tls(), cluster.certificates());
+        return NodeTls.of(cluster.secret(), cluster.tls(), cluster.tlsEngine(), cluster.certificates());
     }
 
     /** Logs the reason only if stopping takes a while: the caller reports it afterwards. */
@@ -279,13 +280,13 @@ public final class Broker {
                 new ClusterApis(nodeId, view, core.nodes),
                 core.schemas,
                 core.metadata.properties());
-        core.live.onChange(changed ->
-                gatekeeper.tls(config.http().webSocketListener()).ifPresent(tls -> gateway.renew(tls.toOptions())));
+
         new LoopbackWatch(config).follow(view);
         HttpGate gate = new HttpGate(() -> core.live.get().http().reach());
         core.live.onChange(changed -> gate.update());
         return vertx.executeBlocking(Executors.callable(gate::update))
-                .compose(updated -> gateway.start(
+                .compose(updated -> vertx.executeBlocking(this::loadHttps))
+                .compose(https -> gateway.start(
                         peers,
                         view,
                         new GatewayDeployment.Door(
@@ -294,12 +295,20 @@ public final class Broker {
                                         gate,
                                         config.cluster().secret(),
                                         storage.claimed().getFirst().directoryId()),
-                                gatekeeper
-                                        .tls(config.http().webSocketListener())
-                                        .map(ServerTls::toOptions)),
+                                https),
                         kafkaOverWebSockets(),
                         new GatewayDeployment.Telling(traffic, scrape, this::readiness, metrics.gateway())))
                 .onSuccess(port -> httpPort = port);
+    }
+
+    /** Returns the TLS context of the HTTP ports, which follows the configuration, or empty if they do not encrypt. It blocks. */
+    private Optional<SslContext> loadHttps() {
+        ListenerAddress address = config.http().webSocketListener();
+        return core.gatekeeper.tls(address).map(settings -> {
+            TlsContext https = new TlsContext("the HTTP port", TlsContext.Role.HTTP_SERVER, settings);
+            core.live.onChange(changed -> core.gatekeeper.tls(address).ifPresent(https::renew));
+            return https.load().logEngine();
+        });
     }
 
     private Future<?> stopGateway() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.netty.handler.ssl.SslContext;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.config.BrokerConfig;
@@ -48,12 +49,10 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.http.WebSocketInternal;
-import io.vertx.core.net.ServerSSLOptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -81,7 +80,6 @@ final class GatewayDeployment {
     private final DiskSpace space;
     private final AtomicReference<@Nullable String> deployed = new AtomicReference<>();
     private final AtomicReference<@Nullable Followers> followers = new AtomicReference<>();
-    private final List<GatewayVerticle> loops = new CopyOnWriteArrayList<>();
 
     GatewayDeployment(Vertx vertx, BrokerConfig config, DiskSpace space) {
         this.space = space;
@@ -106,7 +104,7 @@ final class GatewayDeployment {
      *
      * @param tls absent if the port does not encrypt
      */
-    record Door(Access access, Optional<ServerSSLOptions> tls) {}
+    record Door(Access access, Optional<SslContext> tls) {}
 
     /** The node's monitoring data. */
     record Telling(Traffic traffic, Scrape scrape, Supplier<Future<List<String>>> readiness, GatewayMeters gateway) {}
@@ -179,13 +177,7 @@ final class GatewayDeployment {
         AtomicInteger bound = new AtomicInteger();
         DeploymentOptions options =
                 new DeploymentOptions().setInstances(Runtime.getRuntime().availableProcessors());
-        return vertx.deployVerticle(
-                        () -> {
-                            GatewayVerticle loop = new GatewayVerticle(settings, deps, bound::set);
-                            loops.add(loop);
-                            return loop;
-                        },
-                        options)
+        return vertx.deployVerticle(() -> new GatewayVerticle(settings, deps, bound::set), options)
                 .map(id -> {
                     deployed.set(id);
                     return OptionalInt.of(bound.get());
@@ -228,12 +220,6 @@ final class GatewayDeployment {
         meters.watch(streams::waitingReads, streams::cacheBytes);
         ((VertxInternal) vertx).createEventLoopContext().runOnContext(here -> calls.serve(streams));
         return streams;
-    }
-
-    /** Shows this certificate in handshakes from now on, if the port encrypts. One socket serves all loops. */
-    void renew(ServerSSLOptions tls) {
-        loops.stream().findFirst().ifPresent(loop -> loop.renew(tls)
-                .onFailure(failure -> LOG.error("HTTP goes on with the certificate that it has", failure)));
     }
 
     private Future<OptionalInt> withoutIt(HttpConfig http, Throwable failure) {

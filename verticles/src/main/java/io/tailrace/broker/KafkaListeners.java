@@ -7,6 +7,7 @@ import io.tailrace.broker.config.ListenerAddress;
 import io.tailrace.broker.net.KafkaListener;
 import io.tailrace.broker.net.ListenerDependencies;
 import io.tailrace.broker.request.ApiRegistry;
+import io.tailrace.broker.tls.TlsContext;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -113,7 +114,10 @@ final class KafkaListeners {
     private Future<Integer> open(ListenerAddress address) {
         KafkaListener listener = new KafkaListener(
                 vertx,
-                ListenerSettings.of(address, live.get()).with(gatekeeper.tls(address)),
+                ListenerSettings.of(address, live.get())
+                        .with(gatekeeper
+                                .tls(address)
+                                .map(tls -> new TlsContext("listener " + address.name(), TlsContext.Role.SERVER, tls))),
                 apis,
                 deps.with(new ConfiguredAdmission(live, gatekeeper.admission(address)))
                         .with(gatekeeper.authenticators(address)),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway;
 
+import io.netty.handler.ssl.SslContext;
 import io.tailrace.gateway.session.Admission;
-import io.vertx.core.net.ServerSSLOptions;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param handshakes how fast each event loop opens WebSockets
  * @param compresses whether records are compressed for clients that offer it
  * @param developmentTopic the topic to which {@code GET /rest/api/producerMsg} writes; if absent, that route does not exist
- * @param tls the port's TLS settings; absent for plain text
+ * @param tls creates the port's TLS handlers, which must offer HTTP/2 and HTTP/1.1; absent for plain text
  */
 public record GatewayConfig(
         int nodeId,
@@ -26,4 +26,4 @@ public record GatewayConfig(
         Admission.Terms handshakes,
         boolean compresses,
         Optional<String> developmentTopic,
-        Optional<ServerSSLOptions> tls) {}
+        Optional<SslContext> tls) {}

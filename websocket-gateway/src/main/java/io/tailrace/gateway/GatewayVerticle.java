@@ -18,7 +18,6 @@ import io.tailrace.gateway.subscription.Growth;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
-import io.vertx.core.net.ServerSSLOptions;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -112,15 +111,6 @@ public final class GatewayVerticle extends VerticleBase {
         return made.listen(config.port() == 0 ? FREE_PORT : config.port(), config.host())
                 .onSuccess(onListening::accept)
                 .compose(bound -> made.listenForRegistry(config.registryPort(), config.host()));
-    }
-
-    /**
-     * Switches to a new TLS certificate for new connections. It does nothing if the port has no TLS. Any thread may
-     * call it.
-     */
-    public Future<Boolean> renew(ServerSSLOptions tls) {
-        Listener made = listener;
-        return made == null || config.tls().isEmpty() ? Future.succeededFuture(false) : made.renew(tls);
     }
 
     private Later later() {

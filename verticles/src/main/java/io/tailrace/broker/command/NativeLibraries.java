@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
+import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.tls.BoringSsl;
+import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.protocol.record.Codecs;
 import io.vertx.core.transport.Transport;
 import java.io.File;
@@ -17,8 +20,8 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a directory for native libraries where the temporary one is read-only or mounted {@code noexec}. Snappy, zstd
- * and Netty's epoll transport unpack a library from their jar before they load it. LZ4 has no setting for the
+ * Finds a directory for native libraries where the temporary one is read-only or mounted {@code noexec}. Snappy, zstd,
+ * BoringSSL and epoll unpack a library from their jar before they load it. LZ4 has no setting for the
  * directory, and falls back to Java code.
  */
 public final class NativeLibraries {
@@ -87,21 +90,22 @@ public final class NativeLibraries {
      *
      * @return a warning if a codec cannot load
      */
-    static Optional<String> load(List<Path> dataDirs) throws IOException {
+    static Optional<String> load(BrokerConfig config) throws IOException {
         if (isUsable(temporary())) {
             return Optional.empty();
         }
         Optional<File> parent = Stream.concat(
-                        Stream.ofNullable(chosen), dataDirs.stream().map(NativeLibraries::existing))
+                        Stream.ofNullable(chosen),
+                        config.storage().dirs().stream().map(NativeLibraries::existing))
                 .filter(NativeLibraries::isUsable)
                 .findFirst();
         if (parent.isEmpty()) {
-            return loadAll();
+            return loadAll(config);
         }
         Path dir = Files.createTempDirectory(parent.get().toPath(), ".native");
         try {
             use(dir.toFile());
-            return loadAll();
+            return loadAll(config);
         } finally {
             // Windows does not delete a loaded library, which is no reason to stop.
             Stream.ofNullable(dir.toFile().listFiles()).flatMap(Stream::of).forEach(File::delete);
@@ -109,7 +113,12 @@ public final class NativeLibraries {
         }
     }
 
-    private static Optional<String> loadAll() {
+    private static Optional<String> loadAll(BrokerConfig config) {
+        // A node without TLS loads it too, because it may get such a listener while it runs.
+        if (config.cluster().tlsEngine() != TlsEngine.JVM
+                || config.security().tls().values().stream().anyMatch(tls -> tls.engine() != TlsEngine.JVM)) {
+            Optional<String> unused = BoringSsl.load(); // each port that wants it reports a failure
+        }
         if (Transport.EPOLL != null) {
             boolean unused = Transport.EPOLL.available(); // loads it; Vert.x falls back to NIO
         }

@@ -41,7 +41,7 @@ final class StartCommand {
     private static int run(Invocation call) throws InterruptedException, IOException {
         BrokerConfig config = ConfigOptions.of(call).load(call.environment());
         NodeLog.open(config.node());
-        NativeLibraries.load(config.storage().dirs()).ifPresent(LOG::warn);
+        NativeLibraries.load(config).ifPresent(LOG::warn);
         for (String variable : call.environment().keySet()) {
             if (variable.startsWith("KAFKA_LOG4J_")) {
                 LOG.warn("{} does nothing: set TAILRACE_LOG_LEVEL, or -Dlogback.configurationFile", variable);

@@ -5,11 +5,15 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stops accepting connections while too many accepted ones still wait to be set up by their event loop. An event loop
+ * Stops accepting connections while one event loop has too many that it has not set up yet. An event loop
  * sets up all queued connections before it polls its sockets again, so a mass reconnect would stall the connections
  * that are already open. While accepting is stopped, new connections wait in the kernel's backlog.
  *
@@ -19,15 +23,19 @@ import java.util.concurrent.TimeUnit;
  */
 final class AcceptPacer extends ChannelInboundHandlerAdapter {
 
-    static final int MAX_PENDING = 256;
+    /** The limit for each event loop. Connections go to the loops in turn, so the total grows with their number. */
+    static final int MAX_PENDING = 128;
 
     /** The limit for a port with TLS. It is lower, so that the queued handshakes finish before their timeout even on a busy node. */
-    static final int MAX_PENDING_WITH_TLS = 32;
+    static final int MAX_PENDING_WITH_TLS = 16;
 
     private static final String NAME = "acceptPacer";
 
     private final int maxPending;
-    private int pending;
+    private final Map<EventLoop, Integer> pending = new HashMap<>();
+
+    /** The loops that have reached the limit, and are not yet back at half of it. */
+    private final Set<EventLoop> full = new HashSet<>();
 
     AcceptPacer(int maxPending) {
         this.maxPending = maxPending;
@@ -56,16 +64,20 @@ final class AcceptPacer extends ChannelInboundHandlerAdapter {
             return; // The server is stopping, so no event loop has taken the connection.
         }
         EventLoop loop = connection.eventLoop();
-        Runnable settle = () -> listening.executor().execute(() -> settled(listening));
+        Runnable settle = () -> listening.executor().execute(() -> settled(listening, loop));
         ScheduledFuture<?> unused =
                 loop.schedule(() -> TlsHandshakeQueue.of(loop).afterQueuedSteps(settle), 0, TimeUnit.NANOSECONDS);
-        if (++pending >= maxPending) {
+        if (pending.merge(loop, 1, Integer::sum) >= maxPending) {
+            full.add(loop);
             listening.channel().config().setAutoRead(false);
         }
     }
 
-    private void settled(ChannelHandlerContext listening) {
-        if (--pending == maxPending / 2 && listening.channel().isOpen()) {
+    private void settled(ChannelHandlerContext listening, EventLoop loop) {
+        if (pending.merge(loop, -1, Integer::sum) <= maxPending / 2
+                && full.remove(loop)
+                && full.isEmpty()
+                && listening.channel().isOpen()) {
             listening.channel().config().setAutoRead(true);
         }
     }

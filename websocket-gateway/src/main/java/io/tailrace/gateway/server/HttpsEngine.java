@@ -5,88 +5,40 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.ApplicationProtocolNegotiator;
-import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.memory.GatewayMemory;
-import io.vertx.core.net.JdkSSLEngineOptions;
+import io.vertx.core.net.SSLEngineOptions;
 import io.vertx.core.spi.tls.SslContextFactory;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.Executor;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSessionContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JVM's TLS engine for an HTTP port, extended to respond to clients that send plain HTTP. These are recognized by
+ * The TLS of an HTTP port, extended to respond to clients that send plain HTTP. These are recognized by
  * their first byte, a letter, which never starts a TLS record. All other input passes unchanged.
  */
-final class HttpsEngine extends JdkSSLEngineOptions {
+final class HttpsEngine extends SSLEngineOptions {
+    private final SslContext context;
+
+    HttpsEngine(SslContext tls) {
+        this.context = new Contexts(tls);
+    }
+
+    @Override
+    public SSLEngineOptions copy() {
+        return this;
+    }
 
     @Override
     public SslContextFactory sslContextFactory() {
-        return new Factory(super.sslContextFactory());
-    }
-
-    /**
-     * Wraps Vert.x's factory. Each setter is overridden to return this wrapper, because the real setters return the
-     * unwrapped factory.
-     */
-    private record Factory(SslContextFactory real) implements SslContextFactory {
-
-        @Override
-        public SslContextFactory useAlpn(boolean useAlpn) {
-            real.useAlpn(useAlpn);
-            return this;
-        }
-
-        @Override
-        public SslContextFactory forServer(ClientAuth clientAuth) {
-            real.forServer(clientAuth);
-            return this;
-        }
-
-        @Override
-        public SslContextFactory enabledProtocols(Set<String> protocols) {
-            real.enabledProtocols(protocols);
-            return this;
-        }
-
-        @Override
-        public SslContextFactory keyMananagerFactory(KeyManagerFactory keys) {
-            real.keyMananagerFactory(keys);
-            return this;
-        }
-
-        @Override
-        public SslContextFactory trustManagerFactory(TrustManagerFactory trusted) {
-            real.trustManagerFactory(trusted);
-            return this;
-        }
-
-        @Override
-        public SslContextFactory enabledCipherSuites(Set<String> suites) {
-            real.enabledCipherSuites(suites);
-            return this;
-        }
-
-        @Override
-        public SslContextFactory applicationProtocols(List<String> protocols) {
-            real.applicationProtocols(protocols);
-            return this;
-        }
-
-        @Override
-        public SslContext create() throws SSLException {
-            return new Contexts(real.create());
-        }
+        return () -> context;
     }
 
     /** An SSL context whose handlers check the first byte for plain HTTP. */
@@ -131,53 +83,57 @@ final class HttpsEngine extends JdkSSLEngineOptions {
 
         @Override
         protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls, Executor tasks) {
-            return new Handler(newEngine(allocator), startTls);
+            HandshakeSteps steps = new HandshakeSteps();
+            return new Installer(real.newHandler(allocator, steps), steps);
         }
 
         @Override
         protected SslHandler newHandler(
                 ByteBufAllocator allocator, String peerHost, int peerPort, boolean startTls, Executor tasks) {
-            return new Handler(newEngine(allocator, peerHost, peerPort), startTls);
+            return newHandler(allocator, startTls, tasks);
         }
     }
 
     /**
-     * The TLS handler of one connection. If the first byte is a letter, it sends a plain HTTP response instead of
-     * starting TLS.
+     * Replaces itself with the handlers of a new connection. Vert.x has no other hook before the handshake, and only a handler
+     * that Netty has created verifies the certificate of a resumed session.
      */
-    private static final class Handler extends SslHandler {
-
+    private static final class Installer extends SslHandler {
+        private final SslHandler tls;
         private final HandshakeSteps steps;
-        private boolean isTls;
 
-        Handler(SSLEngine engine, boolean startTls) {
-            this(engine, startTls, new HandshakeSteps());
-        }
-
-        private Handler(SSLEngine engine, boolean startTls, HandshakeSteps steps) {
-            super(engine, startTls, steps);
+        Installer(SslHandler tls, HandshakeSteps steps) {
+            super(tls.engine());
+            this.tls = tls;
             this.steps = steps;
         }
 
         @Override
-        public void handlerAdded(ChannelHandlerContext channel) throws Exception {
+        public void handlerAdded(ChannelHandlerContext channel) {
             steps.channel = channel.channel();
+            tls.setHandshakeTimeoutMillis(getHandshakeTimeoutMillis());
+            channel.pipeline()
+                    .addBefore(channel.name(), "plainHttp", new FirstByte())
+                    .replace(this, channel.name(), tls);
             AcceptPacer.install(channel.channel(), AcceptPacer.MAX_PENDING_WITH_TLS);
-            super.handlerAdded(channel);
             // Vert.x reports a connection only after its handshake, which takes memory too.
             ConnectionMemory.admit(GatewayMemory.ofThisProcess(), channel.channel());
         }
 
+        /** Does not release the engine, which belongs to the real handler. */
         @Override
-        protected void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) throws SSLException {
-            if (!isTls && in.isReadable()) {
-                if (Character.isLetter(in.getByte(in.readerIndex()))) {
-                    PlainHttp.answer(channel, in);
-                    return;
-                }
-                isTls = true;
+        public void handlerRemoved0(ChannelHandlerContext channel) {}
+    }
+
+    /** Sends a plain HTTP response if the first byte is a letter, and otherwise leaves the pipeline. */
+    private static final class FirstByte extends ByteToMessageDecoder {
+        @Override
+        protected void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) {
+            if (Character.isLetter(in.getByte(in.readerIndex()))) {
+                PlainHttp.answer(channel, in);
+            } else {
+                channel.pipeline().remove(this);
             }
-            super.decode(channel, in, out);
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.server;
 
+import io.netty.handler.ssl.SslContext;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.decoding.RegistryLag;
@@ -31,7 +32,7 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.impl.HttpServerConnection;
 import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.net.ServerSSLOptions;
+import io.vertx.core.net.JksOptions;
 import io.vertx.ext.web.Router;
 import java.util.List;
 import java.util.Optional;
@@ -81,7 +82,7 @@ public final class Listener {
             Admission.Terms handshakes,
             boolean compresses,
             Optional<String> developmentTopic,
-            Optional<ServerSSLOptions> tls,
+            Optional<SslContext> tls,
             Access access) {}
 
     /** Creates the HTTP server. It must be called on the Vert.x context that will serve the connections. */
@@ -143,7 +144,7 @@ public final class Listener {
      * Returns the server options. Vert.x's own WebSocket compression is disabled, because it keeps a compressor for
      * each connection and compresses a shared record once per receiver.
      */
-    private HttpServerOptions options(Optional<ServerSSLOptions> tls) {
+    private HttpServerOptions options(Optional<SslContext> tls) {
         HttpServerOptions options = new HttpServerOptions()
                 .setPerMessageWebSocketCompressionSupported(false)
                 .setPerFrameWebSocketCompressionSupported(false)
@@ -161,25 +162,13 @@ public final class Listener {
     }
 
     /** Enables TLS. Browsers then use HTTP/2, but still open WebSockets over HTTP/1.1. */
-    private static void encrypt(HttpServerOptions options, ServerSSLOptions tls) {
+    private static void encrypt(HttpServerOptions options, SslContext tls) {
         options.getInitialSettings().setMaxHeaderListSize(MAX_HTTP2_HEADER_BYTES);
+        // Vert.x insists on a key store, although the context has the keys.
         options.setSsl(true)
                 .setUseAlpn(true)
-                .setSslEngineOptions(new HttpsEngine())
-                .setKeyCertOptions(tls.getKeyCertOptions())
-                .setClientAuth(tls.getClientAuth())
-                .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols());
-        if (tls.getTrustOptions() != null) {
-            options.setTrustOptions(tls.getTrustOptions());
-        }
-        tls.getEnabledCipherSuites().forEach(options::addEnabledCipherSuite);
-    }
-
-    /** Uses these TLS settings for new connections. */
-    public Future<Boolean> renew(ServerSSLOptions tls) {
-        HttpServer second = registryServer;
-        return server.updateSSLOptions(tls, true)
-                .compose(done -> second == null ? Future.succeededFuture(done) : second.updateSSLOptions(tls, true));
+                .setSslEngineOptions(new HttpsEngine(tls))
+                .setKeyCertOptions(new JksOptions());
     }
 
     /**

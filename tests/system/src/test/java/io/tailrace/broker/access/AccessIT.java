@@ -14,6 +14,7 @@ import io.tailrace.cli.CommandLine;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.TlsEngines;
 import io.vertx.core.Vertx;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -74,6 +75,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS, SASL and access rules, with stock clients. A client of the plain listener is ANONYMOUS, and may do everything here. */
 @Tag("smoke")
@@ -102,7 +105,17 @@ class AccessIT {
         return BrokerFixture.start(
                 dir.resolve("data"),
                 "listeners",
-                "PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0",
+                "PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0,NATIVE://127.0.0.1:0",
+                "listener.security.protocol.map",
+                "PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL,NATIVE:SSL",
+                "listener.name.native.ssl.engine",
+                TlsEngines.all().getFirst(),
+                "listener.name.native.ssl.client.auth",
+                "required",
+                "listener.name.native.ssl.truststore.location",
+                trusted.toString(),
+                "listener.name.native.ssl.truststore.password",
+                Certificates.PASSWORD,
                 "ssl.keystore.type",
                 "PKCS12",
                 "ssl.keystore.location",
@@ -367,11 +380,13 @@ class AccessIT {
         return client;
     }
 
-    @Test
-    void aCertificateNamesItsUser() throws Exception {
-        broker.topic("by-certificate", 1);
+    @ParameterizedTest
+    @ValueSource(strings = {"SSL", "NATIVE"})
+    void aCertificateNamesItsUser(String listener) throws Exception {
+        String topic = "by-certificate-" + listener;
+        broker.topic(topic, 1);
         Map<String, Object> config = new HashMap<>();
-        config.put("bootstrap.servers", broker.address("SSL"));
+        config.put("bootstrap.servers", broker.address(listener));
         config.put("security.protocol", "SSL");
         trusting(config);
         try (Admin nobody = Admin.create(config)) {
@@ -381,10 +396,9 @@ class AccessIT {
         config.put("ssl.keystore.type", "PKCS12");
         config.put("ssl.keystore.location", bob.toString());
         config.put("ssl.keystore.password", Certificates.PASSWORD);
-        assertThatThrownBy(() -> send(config, "by-certificate", 0))
-                .hasCauseInstanceOf(TopicAuthorizationException.class);
-        allow("bob", ResourceType.TOPIC, PatternType.LITERAL, "by-certificate", AclOperation.WRITE);
-        send(config, "by-certificate", 10);
+        assertThatThrownBy(() -> send(config, topic, 0)).hasCauseInstanceOf(TopicAuthorizationException.class);
+        allow("bob", ResourceType.TOPIC, PatternType.LITERAL, topic, AclOperation.WRITE);
+        send(config, topic, 10);
     }
 
     @Test

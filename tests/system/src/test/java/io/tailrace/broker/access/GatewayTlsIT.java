@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.support.LogLines;
+import io.tailrace.support.TlsEngines;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.Socket;
@@ -32,27 +33,38 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The port for browsers with a certificate of its own, which is renewed. */
 @Timeout(120)
+@ParameterizedClass
+@MethodSource(TlsEngines.ALL)
 final class GatewayTlsIT {
 
     private static final int TIMEOUT_S = 30;
 
     @TempDir
-    static Path dir;
+    static Path parent;
+
+    @Parameter
+    String engine;
+
+    private static Path dir;
 
     private static BrokerFixture node;
     private static Path identity;
     private static SSLContext credulous;
 
-    @BeforeAll
-    static void start() throws Exception {
+    @BeforeParameterizedClassInvocation
+    static void start(String engine) throws Exception {
+        dir = Files.createDirectory(parent.resolve(engine));
         identity = dir.resolve("server.pem");
         Certificates certificates = new Certificates(dir);
         certificates.identity("first");
@@ -61,6 +73,8 @@ final class GatewayTlsIT {
         Path bob = certificates.identity("bob");
         node = BrokerFixture.start(
                 dir.resolve("data"),
+                "ssl.engine",
+                engine,
                 "listeners",
                 "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0",
                 "listener.name.http.ssl.keystore.location",
@@ -82,7 +96,7 @@ final class GatewayTlsIT {
         credulous.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
     }
 
-    @AfterAll
+    @AfterParameterizedClassInvocation
     static void stop() {
         node.close();
     }
@@ -249,6 +263,8 @@ final class GatewayTlsIT {
         Path named = certificates.identity("named", 0, "dns:localhost");
         try (BrokerFixture single = BrokerFixture.start(
                         dir.resolve("named"),
+                        "ssl.engine",
+                        engine,
                         "listeners",
                         "PLAINTEXT://127.0.0.1:0,SSL://localhost:0",
                         "ssl.keystore.location",

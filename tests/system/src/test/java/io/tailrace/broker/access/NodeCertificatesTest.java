@@ -10,8 +10,10 @@ import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
 import io.tailrace.broker.peer.PeerVerticle;
+import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TlsEngines;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -24,12 +26,20 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Certificates of an operator between nodes, as they are set in a file. */
 @Tag("cluster")
+@ParameterizedClass
+@MethodSource(TlsEngines.ALL)
 class NodeCertificatesTest {
 
     private static final String SECRET = "a secret of the test";
+
+    @Parameter
+    TlsEngine engine;
 
     @TempDir
     Path dir;
@@ -45,9 +55,9 @@ class NodeCertificatesTest {
         return future.toCompletionStage().toCompletableFuture().get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static NodeTls tls(Path... stores) {
+    private NodeTls tls(Path... stores) {
         ClusterConfig config = config(stores);
-        return NodeTls.of(config.secret(), config.tls(), config.certificates());
+        return NodeTls.of(config.secret(), config.tls(), engine, config.certificates());
     }
 
     private static ClusterConfig config(Path... stores) {

@@ -9,6 +9,7 @@ import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TlsEngines;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,17 +32,22 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The PROXY protocol before TLS, on a single node without a shared address. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 @Timeout(300)
+@ParameterizedClass
+@MethodSource(TlsEngines.ALL)
 final class ProxyProtocolIT {
 
     /** The only address that may see the topic {@code guarded}. */
@@ -52,15 +58,23 @@ final class ProxyProtocolIT {
     private static final int HTTP_PORT = FreePorts.one();
 
     @TempDir
-    static Path dir;
+    static Path parent;
+
+    @Parameter
+    String engine;
+
+    private static Path dir;
 
     private static BrokerFixture node;
 
-    @BeforeAll
-    static void start() throws Exception {
+    @BeforeParameterizedClassInvocation
+    static void start(String engine) throws Exception {
+        dir = Files.createDirectory(parent.resolve(engine));
         present("first");
         node = BrokerFixture.start(
                 dir.resolve("data"),
+                "ssl.engine",
+                engine,
                 "listeners",
                 "PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:" + KAFKA_PORT,
                 "http.port",
@@ -95,7 +109,7 @@ final class ProxyProtocolIT {
         Files.writeString(dir.resolve("server.pem"), Certificates.pem(new Certificates(dir).identity(name)));
     }
 
-    @AfterAll
+    @AfterParameterizedClassInvocation
     static void stop() {
         node.close();
     }

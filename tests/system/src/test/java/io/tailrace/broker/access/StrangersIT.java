@@ -10,6 +10,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
@@ -82,7 +83,10 @@ class StrangersIT {
                 tried.put("plain at " + i, speak(port));
                 tried.put("without certificate at " + i, encrypt(port, i == 0, new ClientSSLOptions()));
                 NodeTls guessed = NodeTls.of("a guess", NodeTls.Mode.REQUIRED);
-                tried.put("with a wrong secret at " + i, encrypt(port, i == 0, guessed.client()));
+                ClientSSLOptions withKey = new ClientSSLOptions()
+                        .setKeyCertOptions(
+                                KeyCertOptions.wrap(guessed.client().settings().keys()));
+                tried.put("with a wrong secret at " + i, encrypt(port, i == 0, withKey));
             }
             nodes.eventually(() -> {
                 List<String> lines = nodes.printed(1);

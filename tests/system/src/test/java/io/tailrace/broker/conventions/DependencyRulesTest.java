@@ -55,6 +55,7 @@ final class DependencyRulesTest {
     private static final List<String> BROKER = List.of(
             "request",
             "relay",
+            "tls",
             "net",
             "bus",
             "time",

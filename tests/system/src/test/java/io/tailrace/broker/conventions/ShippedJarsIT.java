@@ -47,9 +47,10 @@ final class ShippedJarsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"x86_64", "aarch_64"})
-    void epollIsShippedFor(String processor) throws IOException {
+    void epollAndBoringSslAreShippedFor(String processor) throws IOException {
         assertThat(names(BUILT.resolve("lib")))
-                .anyMatch(name -> name.matches("netty-transport-native-epoll-.*-linux-" + processor + "\\.jar"));
+                .anyMatch(name -> name.matches("netty-transport-native-epoll-.*-linux-" + processor + "\\.jar"))
+                .anyMatch(name -> name.matches("netty-tcnative-boringssl-static-.*-linux-" + processor + "\\.jar"));
     }
 
     private static List<String> inNotice(String regex) throws IOException {

@@ -17,6 +17,7 @@ import io.tailrace.broker.net.RawClient;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import io.tailrace.support.LogLines;
+import io.tailrace.support.TlsEngines;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -180,6 +181,7 @@ final class SharedAddressIT {
                 "ssl.truststore.location " + trusted,
                 "ssl.truststore.password " + Certificates.PASSWORD,
                 "ssl.client.auth required",
+                "ssl.engine " + TlsEngines.ofNode(id),
                 "authorizer.class.name org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                 "allow.everyone.if.no.acl.found true",
                 "audit.enable true",

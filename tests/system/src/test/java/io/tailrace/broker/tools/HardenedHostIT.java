@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tailrace.broker.access.Certificates;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ final class HardenedHostIT {
             "mount --bind . . && mount -o remount,bind,ro \"$PWD\" && cd \"$PWD\"";
 
     private final String address = "localhost:" + FreePorts.one();
+    private final String tlsAddress = "127.0.0.1:" + FreePorts.one();
     private Installation installation;
     private Path outside;
     private @Nullable Process node;
@@ -71,6 +73,7 @@ final class HardenedHostIT {
         assertThat(outside.resolve("printed"))
                 .content()
                 .doesNotContain("WARN")
+                .contains("listener SSL encrypts with BoringSSL")
                 .containsPattern("max heap \\d+ MiB, .* (G1|Serial) collector");
 
         Installation.Result consumed = installation.type(
@@ -103,7 +106,8 @@ final class HardenedHostIT {
         assertThat(outside.resolve("printed"))
                 .content()
                 .containsPattern("WARN.*snappy, zstd.*\\.\\./tmp")
-                .containsPattern("WARN.*epoll is not available");
+                .containsPattern("WARN.*epoll is not available")
+                .containsPattern("WARN.*listener SSL encrypts with the JVM's TLS, because BoringSSL does not load");
         send("lz4", "lz4");
         for (String codec : List.of("snappy", "zstd")) {
             assertThatThrownBy(() -> send(codec, codec))
@@ -132,6 +136,8 @@ final class HardenedHostIT {
     /** Starts a node whose user has no home, and returns its process id. */
     private long start(String mounts) throws Exception {
         Path printed = outside.resolve("printed");
+        Certificates certificates = new Certificates(outside);
+        certificates.trusting("trusted", certificates.identity("node"));
         ProcessBuilder builder = installation.asUser(
                 "unshare",
                 "-rm",
@@ -139,7 +145,8 @@ final class HardenedHostIT {
                 "-c",
                 mounts + " && " + READ_ONLY_INSTALLATION + " && HOME=$PWD exec bin/kafka-server-start.sh"
                         + " config/server.properties -o log.dirs=../data -o http.port=0 -o listeners=PLAINTEXT://"
-                        + address);
+                        + address + ",SSL://" + tlsAddress
+                        + " -o ssl.keystore.location=../node.p12 -o ssl.keystore.password=" + Certificates.PASSWORD);
         builder.environment().keySet().removeAll(List.of("TMPDIR", "XDG_CACHE_HOME", "CACHE_DIRECTORY"));
         builder.environment().put("KAFKA_OPTS", "-Djava.io.tmpdir=../tmp -XX:TieredStopAtLevel=1");
         Process started = builder.redirectErrorStream(true)
@@ -154,7 +161,17 @@ final class HardenedHostIT {
 
     private void send(String topic, String codec) throws Exception {
         try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", address, "compression.type", codec),
+                Map.of(
+                        "bootstrap.servers",
+                        tlsAddress,
+                        "security.protocol",
+                        "SSL",
+                        "ssl.truststore.location",
+                        outside.resolve("trusted.p12").toString(),
+                        "ssl.truststore.password",
+                        Certificates.PASSWORD,
+                        "compression.type",
+                        codec),
                 new StringSerializer(),
                 new StringSerializer())) {
             producer.send(new ProducerRecord<>(topic, "in " + codec)).get();

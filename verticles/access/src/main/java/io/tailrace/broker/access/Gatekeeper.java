@@ -15,14 +15,11 @@ import io.tailrace.broker.net.ConnectionAdmission;
 import io.tailrace.broker.net.ConnectionAuthenticator;
 import io.tailrace.broker.net.ListenerMetrics;
 import io.tailrace.broker.net.RequestThrottle;
-import io.tailrace.broker.net.ServerTls;
 import io.tailrace.broker.request.Authorizer;
+import io.tailrace.broker.tls.TlsSettings;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Access;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.ClientAuth;
-import io.vertx.core.net.KeyCertOptions;
-import io.vertx.core.net.TrustOptions;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Map;
@@ -178,17 +175,7 @@ public final class Gatekeeper {
     }
 
     /** Returns a listener's TLS settings, or empty if it does not encrypt. */
-    public Optional<ServerTls> tls(ListenerAddress listener) {
-        return Optional.ofNullable(config.get().tls().get(listener.name()))
-                .map(tls -> new ServerTls(
-                        KeyCertOptions.wrap(tls.keys()),
-                        tls.trusted().map(TrustOptions::wrap),
-                        switch (tls.clientAuth()) {
-                            case "required" -> ClientAuth.REQUIRED;
-                            case "requested" -> ClientAuth.REQUEST;
-                            default -> ClientAuth.NONE;
-                        },
-                        tls.protocols(),
-                        tls.cipherSuites()));
+    public Optional<TlsSettings> tls(ListenerAddress listener) {
+        return Optional.ofNullable(config.get().tls().get(listener.name())).map(TlsConfig::toSettings);
     }
 }

@@ -2,6 +2,7 @@
 package io.tailrace.broker.config;
 
 import io.tailrace.broker.peer.PeerAddress;
+import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cli.text.TextFile;
 import io.tailrace.cluster.controller.ControllerConfig.Scaling;
@@ -45,6 +46,7 @@ public record ClusterConfig(
         int beginNodes,
         String secret,
         NodeTls.Mode tls,
+        TlsEngine tlsEngine,
         TlsStores certificates,
         List<Path> certificateFiles,
         int voters,
@@ -303,6 +305,7 @@ public record ClusterConfig(
                 settings.get(BEGIN_NODES),
                 secret,
                 tls(settings),
+                TlsConfig.engine(settings, NODES),
                 TlsConfig.ownStores(settings, NODES),
                 TlsConfig.ownFiles(settings, NODES),
                 settings.get(VOTERS),

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.netty.handler.ssl.ClientAuth;
+import io.tailrace.broker.tls.TlsEngine;
+import io.tailrace.broker.tls.TlsSettings;
 import io.tailrace.protocol.tls.TlsStores;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,11 +39,12 @@ import org.jspecify.annotations.Nullable;
  * @param files the key store and trust store files
  */
 public record TlsConfig(
+        TlsEngine engine,
         KeyManagerFactory keys,
         Optional<TrustManagerFactory> trusted,
         String clientAuth,
         Set<String> protocols,
-        Set<String> cipherSuites,
+        List<String> cipherSuites,
         SslPrincipalMapper names,
         List<Path> files) {
 
@@ -88,6 +92,13 @@ public record TlsConfig(
             "DEFAULT",
             "rules as in Kafka",
             "Rules that map a certificate to a principal. DEFAULT uses the whole distinguished name.");
+    private static final Key<String> ENGINE = Key.choice(
+            "ssl.engine",
+            "auto",
+            List.of("auto", "native", "jvm"),
+            "Implementation of TLS for listeners, HTTPS and traffic between nodes. native: BoringSSL, which needs far less CPU."
+                    + " jvm: that of the JVM. auto: BoringSSL, unless it does not load, a setting needs the JVM, or the port"
+                    + " verifies certificates with a trust store. The log names the choice for each port.");
 
     static final List<Key<?>> KEYS = List.of(
             KEYSTORE_TYPE,
@@ -103,7 +114,8 @@ public record TlsConfig(
             CLIENT_AUTH,
             PROTOCOLS,
             SUITES,
-            NAMES);
+            NAMES,
+            ENGINE);
 
     /** The keys that decide whose certificates count, and as which user. */
     static final List<Key<?>> TRUST_KEYS = List.of(TRUSTSTORE, TRUSTED_PEM, NAMES);
@@ -134,11 +146,12 @@ public record TlsConfig(
         try {
             TlsStores stores = TlsStores.of(storeSettings(key -> settings.get(listener, key)));
             return Optional.of(new TlsConfig(
+                    engine(settings, listener.name()),
                     stores.keys().orElseThrow(() -> new IllegalArgumentException("there is no key")),
                     stores.trusted(),
                     settings.get(listener, CLIENT_AUTH),
                     Set.copyOf(settings.get(listener, PROTOCOLS)),
-                    Set.copyOf(settings.get(listener, SUITES)),
+                    List.copyOf(settings.get(listener, SUITES)),
                     SslPrincipalMapper.fromRules(settings.get(listener, NAMES)),
                     Stream.of(KEYSTORE, TRUSTSTORE)
                             .flatMap(key -> settings.get(listener, key).stream())
@@ -148,6 +161,23 @@ public record TlsConfig(
             settings.problem("listener " + listener + " cannot encrypt: " + unusable.getMessage());
             return Optional.empty();
         }
+    }
+
+    /** Returns the engine that is set with this listener's prefix, or else for the node. */
+    static TlsEngine engine(Settings settings, String listener) {
+        String name = settings.own(listener, ENGINE).orElseGet(() -> settings.get(ENGINE));
+        return TlsEngine.valueOf(name.toUpperCase(Locale.ROOT));
+    }
+
+    /** Returns the settings that handshakes need. */
+    public TlsSettings toSettings() {
+        ClientAuth auth =
+                switch (clientAuth) {
+                    case "required" -> ClientAuth.REQUIRE;
+                    case "requested" -> ClientAuth.OPTIONAL;
+                    default -> ClientAuth.NONE;
+                };
+        return new TlsSettings(engine, keys, trusted, auth, auth != ClientAuth.NONE, protocols, cipherSuites);
     }
 
     private static String own(ListenerAddress listener, Key<?> key) {

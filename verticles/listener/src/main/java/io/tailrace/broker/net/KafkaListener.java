@@ -2,10 +2,10 @@
 package io.tailrace.broker.net;
 
 import io.netty.channel.Channel;
-import io.netty.handler.ssl.SslHandler;
 import io.tailrace.broker.relay.RelayHeader;
 import io.tailrace.broker.relay.Routing;
 import io.tailrace.broker.request.ApiRegistry;
+import io.tailrace.broker.tls.TlsSettings;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -13,10 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One entry of {@code listeners}: accepts Kafka connections and passes their requests to the registered APIs.
@@ -27,8 +24,6 @@ import org.slf4j.LoggerFactory;
  * <p>Any thread.
  */
 public final class KafkaListener {
-
-    private static final Logger LOG = LoggerFactory.getLogger(KafkaListener.class);
 
     /** Vert.x binds instances with the same negative port to one free port; each listener needs a number of its own for that. */
     private static final AtomicInteger FREE_PORT = new AtomicInteger();
@@ -67,7 +62,9 @@ public final class KafkaListener {
     public Future<Integer> listen() {
         int port = config.port() == 0 ? FREE_PORT.decrementAndGet() : config.port();
         AtomicInteger bound = new AtomicInteger();
-        Future<?> keys = routed == null ? Future.succeededFuture() : routed.use(config.tls());
+        Future<?> keys = config.tls()
+                .map(tls -> vertx.executeBlocking(() -> tls.load().logEngine()))
+                .orElseGet(Future::succeededFuture);
         return keys.compose(loaded -> vertx.deployVerticle(
                         () -> {
                             ListenerVerticle loop = new ListenerVerticle(config, port, apis, deps, routed, bound::set);
@@ -81,13 +78,9 @@ public final class KafkaListener {
                 });
     }
 
-    /**
-     * Applies new TLS settings to future connections. All loops share one server socket, so updating one loop is
-     * enough.
-     */
-    public void renew(ServerTls tls) {
-        loops.stream().findFirst().ifPresent(loop -> (routed == null ? loop.renew(tls) : routed.use(Optional.of(tls)))
-                .onFailure(failure -> LOG.error("listener={} keeps its current certificates", config.name(), failure)));
+    /** Applies new TLS settings to future connections. It may block. */
+    public void renew(TlsSettings settings) {
+        config.tls().ifPresent(tls -> tls.renew(settings));
     }
 
     /**
@@ -127,19 +120,9 @@ public final class KafkaListener {
         private final Routing routing;
         private final AtomicInteger turn = new AtomicInteger();
         private final WrongNodeWatch.Refreshes refreshes = new WrongNodeWatch.Refreshes();
-        private volatile @Nullable Supplier<SslHandler> handlers;
 
         Routed(Routing routing) {
             this.routing = routing;
-        }
-
-        Future<?> use(Optional<ServerTls> tls) {
-            try {
-                handlers = tls.isPresent() ? tls.get().handlers(vertx) : null;
-                return Future.succeededFuture();
-            } catch (Exception e) {
-                return Future.failedFuture(e);
-            }
         }
 
         @Override
@@ -150,12 +133,6 @@ public final class KafkaListener {
         @Override
         public Routing routing() {
             return routing;
-        }
-
-        @Override
-        public @Nullable SslHandler newTlsHandler() {
-            Supplier<SslHandler> current = handlers;
-            return current == null ? null : current.get();
         }
 
         /** Avoids the cluster port's event loop, unless the listener has no other. */

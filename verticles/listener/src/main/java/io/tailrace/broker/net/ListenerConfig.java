@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.tailrace.broker.tls.TlsContext;
+import io.vertx.core.net.JksOptions;
 import io.vertx.core.net.NetServerOptions;
 import java.util.Optional;
 
@@ -24,7 +26,7 @@ public record ListenerConfig(
         long drainMs,
         ConnectionLimits connections,
         RequestLimits requests,
-        Optional<ServerTls> tls) {
+        Optional<TlsContext> tls) {
 
     private static final int DEFAULT_BACKLOG = 1024;
     private static final long DEFAULT_DRAIN_MS = 5_000;
@@ -54,7 +56,7 @@ public record ListenerConfig(
     }
 
     /** Returns a copy with other TLS settings. */
-    public ListenerConfig with(Optional<ServerTls> other) {
+    public ListenerConfig with(Optional<TlsContext> other) {
         return new ListenerConfig(name, host, port, loops, backlog, drainMs, connections, requests, other);
     }
 
@@ -66,7 +68,9 @@ public record ListenerConfig(
                 .setTcpKeepAlive(true)
                 .setReuseAddress(true)
                 .setAcceptBacklog(backlog);
-        tls.ifPresent(it -> it.applyTo(options));
+        // Vert.x insists on a key store, although the context has the keys.
+        tls.ifPresent(it ->
+                options.setSsl(true).setSslEngineOptions(it.toEngineOptions()).setKeyCertOptions(new JksOptions()));
         return options;
     }
 }

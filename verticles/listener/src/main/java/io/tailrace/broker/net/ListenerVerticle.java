@@ -28,7 +28,6 @@ final class ListenerVerticle extends VerticleBase {
     private final RoutingLoop.@Nullable Listener routed;
     private @Nullable LoopConnections connections;
     private volatile @Nullable RoutingLoop routing;
-    private volatile @Nullable NetServer server;
 
     /** @param routed null for a listener without {@link Routing} */
     ListenerVerticle(
@@ -52,10 +51,10 @@ final class ListenerVerticle extends VerticleBase {
         if (routed != null) {
             return listen(new RoutingLoop((ContextInternal) context, routed, services, mine));
         }
-        NetServer opening =
-                vertx.createNetServer(config.toNetServerOptions()).connectHandler(socket -> accept(mine, socket));
-        server = opening;
-        return opening.listen(port, config.host()).onSuccess(open -> bound.accept(open.actualPort()));
+        return vertx.createNetServer(config.toNetServerOptions())
+                .connectHandler(socket -> accept(mine, socket))
+                .listen(port, config.host())
+                .onSuccess(open -> bound.accept(open.actualPort()));
     }
 
     /** Binds without Vert.x's TLS, because an {@link UnroutedConnection} decides where TLS ends. */
@@ -104,12 +103,6 @@ final class ListenerVerticle extends VerticleBase {
         // The queues of Vert.x's handler are more than half of an idle connection's memory. Vert.x still tracks the
         // channel, and closes it when the listener is undeployed.
         vertxHandler.pipeline().remove(vertxHandler.name());
-    }
-
-    /** Applies new TLS settings to future connections. Thread-safe. */
-    Future<Boolean> renew(ServerTls tls) {
-        NetServer open = server;
-        return open == null ? Future.succeededFuture(false) : open.updateSSLOptions(tls.toOptions(), true);
     }
 
     /** Completes when all connections are closed or the drain timeout has expired. Thread-safe. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.group.ChannelGroup;
@@ -39,10 +40,6 @@ final class RoutingLoop {
         Routing routing();
 
         WrongNodeWatch.Refreshes refreshes();
-
-        /** Returns null for a plaintext listener. */
-        @Nullable
-        SslHandler newTlsHandler();
 
         /** Returns the next loop for relayed traffic. */
         RoutingLoop nextRelayLoop();
@@ -91,9 +88,13 @@ final class RoutingLoop {
         return connections;
     }
 
+    /** Returns null for a plaintext listener. */
     @Nullable
     SslHandler newTlsHandler() {
-        return listener.newTlsHandler();
+        return services.config()
+                .tls()
+                .map(tls -> tls.newHandler(ByteBufAllocator.DEFAULT))
+                .orElse(null);
     }
 
     boolean isClusterLoop() {

@@ -12,6 +12,7 @@ import io.netty.util.concurrent.ScheduledFuture;
 import io.tailrace.broker.relay.ProxyHeader;
 import io.tailrace.broker.relay.RelayNetwork;
 import io.tailrace.broker.relay.Routing;
+import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.cluster.metadata.SharedAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -219,7 +220,7 @@ final class UnroutedConnection extends ChannelInboundHandlerAdapter {
 
     /** Netty's message for bytes that are not TLS lists them all, and they may hold a password. */
     private static String summary(Throwable failure) {
-        return String.valueOf(failure.getMessage()).replaceFirst("(?s)(not an SSL/TLS record).*", "$1");
+        return TlsContext.describe(failure).replaceFirst("(?s)(not an SSL/TLS record).*", "$1");
     }
 
     @Override

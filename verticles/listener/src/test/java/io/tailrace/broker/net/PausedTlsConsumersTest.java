@@ -4,21 +4,27 @@ package io.tailrace.broker.net;
 import static io.tailrace.broker.net.ListenerFixture.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.handler.ssl.ClientAuth;
+import io.tailrace.broker.tls.TlsContext;
+import io.tailrace.broker.tls.TlsEngine;
+import io.tailrace.broker.tls.TlsSettings;
+import io.tailrace.protocol.tls.TlsStores;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
+import io.tailrace.support.TlsEngines;
 import io.vertx.core.Future;
-import io.vertx.core.http.ClientAuth;
-import io.vertx.core.net.PfxOptions;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -27,8 +33,9 @@ import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A consumer whose program is busy reads nothing for a while, in the middle of a large fetch. */
 @Tag("cluster")
@@ -44,14 +51,15 @@ final class PausedTlsConsumersTest {
     private final AtomicInteger fetches = new AtomicInteger();
 
     /** Memory is short from 2 MiB on, which two consumers with a full queue of 1 MiB would reach. */
-    @Test
-    void holdLittleMemoryAndStayConnected() throws Exception {
+    @ParameterizedTest
+    @MethodSource(TlsEngines.ALL)
+    void holdLittleMemoryAndStayConnected(TlsEngine engine) throws Exception {
         Path keys = createKeyStore();
         SSLContext trusting = trusting(keys);
         Path segment = Files.write(directory.resolve("segment"), new byte[FETCH_BYTES]);
         List<RawClient> consumers = new ArrayList<>();
         try (FileChannel file = FileChannel.open(segment);
-                ListenerFixture listener = start(keys, new ResponseMemory(4 << 20), file)) {
+                ListenerFixture listener = start(engine, keys, new ResponseMemory(4 << 20), file)) {
             for (int i = 0; i < CONSUMERS; i++) {
                 RawClient consumer = new RawClient(trusting.getSocketFactory().createSocket(), listener.port());
                 consumers.add(consumer);
@@ -85,9 +93,16 @@ final class PausedTlsConsumersTest {
         public void release() {}
     }
 
-    private ListenerFixture start(Path keys, ResponseMemory responses, FileChannel file) {
-        PfxOptions identity = new PfxOptions().setPath(keys.toString()).setPassword(PASSWORD);
-        ServerTls tls = new ServerTls(identity, Optional.empty(), ClientAuth.NONE, Set.of("TLSv1.3"), Set.of());
+    private ListenerFixture start(TlsEngine engine, Path keys, ResponseMemory responses, FileChannel file) {
+        KeyManagerFactory identity = TlsStores.of(
+                        Map.of("ssl.keystore.location", keys.toString(), "ssl.keystore.password", PASSWORD))
+                .keys()
+                .orElseThrow();
+        TlsContext tls = new TlsContext(
+                "listener SSL",
+                TlsContext.Role.SERVER,
+                new TlsSettings(
+                        engine, identity, Optional.empty(), ClientAuth.NONE, false, Set.of("TLSv1.3"), List.of()));
         ListenerDependencies plain = ListenerDependencies.plain(ListenerFixture.budget());
         ListenerDependencies deps = new ListenerDependencies(
                 new NodeMemory(plain.memory().frames(), plain.memory().heap(), responses),

@@ -14,6 +14,7 @@ import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.bus.ReplicaMessage;
 import io.tailrace.cluster.replication.FetchAnswer;
 import io.tailrace.cluster.replication.FetchPosition;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -34,6 +35,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
@@ -190,6 +192,33 @@ class LinkReplicaTransportTest {
     private void allIsGivenBack() {
         Awaitility.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> lent.stream()
                 .allMatch(memory -> memory.refCnt() == 0));
+    }
+
+    @Test
+    void replacesAConnectionThatHasCarriedItsBytesWithoutFailingAFetch() throws Exception {
+        AtomicInteger dials = new AtomicInteger();
+        ReplicaStreams streams = new LinkReplicaTransport.Nodes(leaderPort, id -> {
+            dials.incrementAndGet();
+            return Optional.of(address);
+        });
+        LeaderLink link = new LeaderLink(vertx, streams, LEADER, Lane.ALL, 15_000);
+        Context context = vertx.getOrCreateContext();
+
+        for (int responses = 0; responses < 5; ) {
+            Promise<Answer> answer = Promise.promise();
+            context.runOnContext(
+                    here -> link.fetch(fetchOf(TIMEOUT_MS), TIMEOUT_MS).onComplete(answer));
+            Eventually.until(() -> !asked.isEmpty() || answer.future().failed());
+            if (answer.future().cause() instanceof TimeoutException) {
+                dials.decrementAndGet(); // the dial of a busy JVM can time out
+            } else {
+                nextAsked().answer().complete(records(10_000));
+                done(answer.future()).release().run();
+                responses++;
+            }
+        }
+
+        assertThat(dials).hasValue(3);
     }
 
     @Test

@@ -44,10 +44,17 @@ final class LeaderLink {
     private static final long TARGET_TRANSFER_MS = 1_000;
     private static final int MIN_RESPONSE_BYTES = 64 << 10;
 
+    /**
+     * A connection is replaced after this many bytes, at which the JVM's TLS would change its keys. BoringSSL never does, and
+     * AES-GCM loses its safety margin after about 360 GiB (RFC 8446, section 5.5).
+     */
+    static final long MAX_CONNECTION_BYTES = 128L << 30;
+
     private final Vertx vertx;
     private final ReplicaStreams streams;
     private final int leaderId;
     private final Lane lane;
+    private final long maxConnectionBytes;
     private final List<ReplicaMessage> unsent = new ArrayList<>();
     private @Nullable Connection current;
     private @Nullable Promise<ReplicaTransport.Answer> inFlight;
@@ -64,7 +71,8 @@ final class LeaderLink {
     /** The arrival time of the response's first byte, or -1. */
     private long firstByteMs = -1;
 
-    LeaderLink(Vertx vertx, ReplicaStreams streams, int leaderId, Lane lane) {
+    LeaderLink(Vertx vertx, ReplicaStreams streams, int leaderId, Lane lane, long maxConnectionBytes) {
+        this.maxConnectionBytes = maxConnectionBytes;
         this.lane = lane;
         this.vertx = vertx;
         this.streams = streams;
@@ -173,6 +181,7 @@ final class LeaderLink {
     private final class Connection implements ReplicaLink.Owner {
 
         private final ReplicaLink link;
+        private long receivedBytes;
 
         Connection(ChannelHandlerContext stream) {
             link = ReplicaLink.over(stream, this);
@@ -190,6 +199,11 @@ final class LeaderLink {
                 inFlight = null;
                 vertx.cancelTimer(timerId);
                 onResponse(frame.readableBytes());
+                receivedBytes += frame.readableBytes();
+                if (receivedBytes >= maxConnectionBytes) {
+                    current = null; // the next fetch connects again
+                    link.close();
+                }
                 answer.complete(new ReplicaTransport.Answer(fetched, frame::release));
             }
         }

@@ -168,7 +168,8 @@ public final class LinkReplicaTransport implements ReplicaTransport {
     @Override
     public Future<Answer> fetch(int leaderId, Lane lane, ReplicaMessage.Fetch request, long timeoutMs) {
         return leaders.computeIfAbsent(
-                        new LinkKey(leaderId, lane), key -> new LeaderLink(vertx, streams, leaderId, lane))
+                        new LinkKey(leaderId, lane),
+                        key -> new LeaderLink(vertx, streams, leaderId, lane, LeaderLink.MAX_CONNECTION_BYTES))
                 .fetch(request, timeoutMs);
     }
 

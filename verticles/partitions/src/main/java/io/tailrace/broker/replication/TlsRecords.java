@@ -3,6 +3,7 @@ package io.tailrace.broker.replication;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.tailrace.broker.net.FrameAssembler;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
@@ -18,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Encrypts and decrypts the bytes of a TLS connection after its handshake, with fewer copies than Netty's
  * {@code SslHandler}.
  *
- * <p>The JVM's {@link SSLEngine} still does all of the protocol. It is fastest on heap arrays, so each TLS record
- * passes through one reused array that stays in the CPU cache. Received data is decrypted straight into the buffer of
- * the message that it belongs to, and ciphertext reaches the socket in large pieces.
+ * <p>The {@link SSLEngine} still does all of the protocol. BoringSSL works in the socket's buffers. The JVM's engine is
+ * fastest on heap arrays, so each TLS record passes through one reused array that stays in the CPU cache. Received data
+ * is decrypted straight into the buffer of its message, and ciphertext reaches the socket in large pieces.
  *
  * <p>The {@code SslHandler} stays in the pipeline, and closes the connection. It must hold no unread or unsent bytes
  * when this class takes over. Confined to one event loop.
@@ -38,7 +39,10 @@ final class TlsRecords {
     /** An upper bound of the bytes that encryption adds to a record. TLS 1.3 in the JVM adds 38. */
     private static final int OVERHEAD_BYTES = 64;
 
+    private static final int MAX_PLAINTEXT_BYTES = 16 * 1024;
+
     private final SSLEngine engine;
+    private final boolean isNative;
     private final ChannelHandlerContext socket;
     private final ByteBuffer incoming;
     private final ByteBuffer outgoing;
@@ -49,10 +53,11 @@ final class TlsRecords {
      */
     TlsRecords(SSLEngine engine, ChannelHandlerContext socket) {
         this.engine = engine;
+        this.isNative = engine instanceof ReferenceCountedOpenSslEngine;
         this.socket = socket;
         int recordBytes = engine.getSession().getPacketBufferSize();
         this.incoming = ByteBuffer.allocate(recordBytes).limit(HEADER_BYTES);
-        this.outgoing = ByteBuffer.allocate(recordBytes);
+        this.outgoing = ByteBuffer.allocate(isNative ? 0 : recordBytes);
     }
 
     /** Encrypts and sends the buffers. The caller may reuse them when this returns. */
@@ -68,17 +73,12 @@ final class TlsRecords {
                 while (first < plain.length && !plain[first].hasRemaining()) {
                     first++;
                 }
-                SSLEngineResult result = engine.wrap(plain, first, plain.length - first, outgoing.clear());
-                if (result.getStatus() != Status.OK || result.bytesProduced() == 0) {
-                    throw new SSLException("cannot encrypt: " + result);
-                }
-                left -= result.bytesConsumed();
                 if (piece == null) {
-                    long bytes = result.bytesProduced() + left + OVERHEAD_BYTES * (left / 16_000 + 1);
+                    long bytes = left + OVERHEAD_BYTES * (left / 16_000 + 1 + plain.length - first);
                     piece = FrameAssembler.POOL.directBuffer((int) Math.min(bytes, PIECE_BYTES));
                 }
-                piece.writeBytes(outgoing.flip());
-                if (left == 0 || piece.writerIndex() + outgoing.capacity() > PIECE_BYTES) {
+                left -= encrypt(plain, first, piece);
+                if (left == 0 || piece.writableBytes() < Math.min(left, MAX_PLAINTEXT_BYTES) + OVERHEAD_BYTES) {
                     var unused = socket.writeAndFlush(piece, socket.voidPromise());
                     piece = null;
                 }
@@ -88,6 +88,23 @@ final class TlsRecords {
                 piece.release();
             }
         }
+    }
+
+    /** Appends one TLS record to {@code piece}, and returns the bytes that it has taken from the buffers. */
+    private int encrypt(ByteBuffer[] plain, int first, ByteBuf piece) throws SSLException {
+        SSLEngineResult result;
+        if (isNative) {
+            // Given several buffers, this engine would continue with the second after one record of the first.
+            result = engine.wrap(plain[first], piece.nioBuffer(piece.writerIndex(), piece.writableBytes()));
+            piece.writerIndex(piece.writerIndex() + result.bytesProduced());
+        } else {
+            result = engine.wrap(plain, first, plain.length - first, outgoing.clear());
+            piece.writeBytes(outgoing.flip());
+        }
+        if (result.getStatus() != Status.OK || result.bytesProduced() + result.bytesConsumed() == 0) {
+            throw new SSLException("cannot encrypt: " + result);
+        }
+        return result.bytesConsumed();
     }
 
     /**
@@ -100,27 +117,42 @@ final class TlsRecords {
      */
     boolean read(ByteBuf encrypted, Supplier<@Nullable ByteBuf> targets, Consumer<ByteBuf> reader) throws SSLException {
         while (encrypted.isReadable()) {
-            int end = incoming.limit();
-            encrypted.readBytes(incoming.limit(Math.min(end, incoming.position() + encrypted.readableBytes())));
-            incoming.limit(end);
-            if (incoming.hasRemaining()) {
-                break;
-            }
-            if (end == HEADER_BYTES) {
-                expectBody();
-            } else if (!decrypt(target(targets.get(), end), reader)) {
+            ByteBuffer record = nextRecord(encrypted);
+            if (record != null && !decrypt(record, target(targets.get(), record.remaining()), reader)) {
                 return false;
             }
         }
         return true;
     }
 
-    private void expectBody() throws SSLException {
-        int length = Short.toUnsignedInt(incoming.getShort(HEADER_BYTES - Short.BYTES));
+    /** Consumes some bytes, and returns the TLS record that they complete, if any. */
+    private @Nullable ByteBuffer nextRecord(ByteBuf encrypted) throws SSLException {
+        if (isNative && incoming.position() == 0 && encrypted.readableBytes() > HEADER_BYTES) {
+            int start = encrypted.readerIndex();
+            int bytes = recordBytes(encrypted.getShort(start + HEADER_BYTES - Short.BYTES));
+            if (bytes <= encrypted.readableBytes()) {
+                return encrypted.skipBytes(bytes).nioBuffer(start, bytes);
+            }
+        }
+        int end = incoming.limit();
+        encrypted.readBytes(incoming.limit(Math.min(end, incoming.position() + encrypted.readableBytes())));
+        incoming.limit(end);
+        if (incoming.hasRemaining()) {
+            return null;
+        }
+        if (end == HEADER_BYTES) {
+            incoming.limit(recordBytes(incoming.getShort(HEADER_BYTES - Short.BYTES)));
+            return null;
+        }
+        return incoming.flip();
+    }
+
+    private int recordBytes(short lengthField) throws SSLException {
+        int length = Short.toUnsignedInt(lengthField);
         if (length == 0 || HEADER_BYTES + length > incoming.capacity()) {
             throw new SSLException("a TLS record has the impossible length " + length);
         }
-        incoming.limit(HEADER_BYTES + length);
+        return HEADER_BYTES + length;
     }
 
     private ByteBuf target(@Nullable ByteBuf offered, int bytes) {
@@ -133,11 +165,14 @@ final class TlsRecords {
         return FrameAssembler.POOL.directBuffer(bytes);
     }
 
-    private boolean decrypt(ByteBuf target, Consumer<ByteBuf> reader) throws SSLException {
+    private boolean decrypt(ByteBuffer record, ByteBuf target, Consumer<ByteBuf> reader) throws SSLException {
         SSLEngineResult result;
         try {
-            result = engine.unwrap(incoming.flip(), target.nioBuffer(target.writerIndex(), target.writableBytes()));
-            if (result.getStatus() != Status.CLOSED && (result.getStatus() != Status.OK || incoming.hasRemaining())) {
+            result = engine.unwrap(record, target.nioBuffer(target.writerIndex(), target.writableBytes()));
+            // BoringSSL reports a damaged record by asking to send its alert.
+            boolean isRejected = isNative && result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP;
+            if (result.getStatus() != Status.CLOSED
+                    && (result.getStatus() != Status.OK || record.hasRemaining() || isRejected)) {
                 throw new SSLException("cannot decrypt: " + result);
             }
         } catch (SSLException | RuntimeException e) {
@@ -149,13 +184,15 @@ final class TlsRecords {
         if (result.getStatus() == Status.CLOSED) {
             return false;
         }
-        continueProtocol();
+        if (!isNative) {
+            continueProtocol();
+        }
         return true;
     }
 
     /**
-     * Performs any handshake work that the TLS engine asks for in mid-connection. That happens for a key update, after
-     * 128 GiB.
+     * Performs any handshake work that the JVM's engine asks for in mid-connection. That happens for a key update, after
+     * 128 GiB. BoringSSL responds to one with its next record.
      */
     private void continueProtocol() throws SSLException {
         for (Runnable task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {

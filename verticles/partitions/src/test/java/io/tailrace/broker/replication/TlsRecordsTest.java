@@ -5,35 +5,65 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslHandler;
+import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.trust.NodeTls;
+import io.tailrace.protocol.tls.TlsStores;
+import io.tailrace.support.TlsEngines;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The other side is Netty's handler, as in nodes of earlier releases. */
+/** The other side is Netty's handler. With the JVM's engine, it stands for a node before 0.6.0. */
+@ParameterizedClass
+@MethodSource("engines")
 final class TlsRecordsTest {
+    private static final Map<TlsEngine, NodeTls> TLS = new ConcurrentHashMap<>();
 
-    private static final NodeTls TLS = NodeTls.of("a secret of the test", NodeTls.Mode.AUTO);
-
-    private final SSLEngine ourEngine = TLS.engine(false);
-    private final SslHandler netty = new SslHandler(TLS.engine(true));
-    private final EmbeddedChannel theirs = new EmbeddedChannel(netty);
-    private final EmbeddedChannel ours =
-            new EmbeddedChannel(new ChannelInboundHandlerAdapter(), new SslHandler(ourEngine));
-    private final TlsRecords records = new TlsRecords(ourEngine, ours.pipeline().firstContext());
+    private final SSLEngine ourEngine;
+    private final SslHandler netty;
+    private final EmbeddedChannel theirs;
+    private final EmbeddedChannel ours;
+    private final TlsRecords records;
     private final Random random = new Random(41);
+
+    TlsRecordsTest(TlsEngine ofUs, TlsEngine ofThem) {
+        SslHandler handler = tls(ofUs).server().newHandler(ByteBufAllocator.DEFAULT);
+        ourEngine = handler.engine();
+        netty = tls(ofThem).client().newHandler(ByteBufAllocator.DEFAULT);
+        theirs = new EmbeddedChannel(netty);
+        ours = new EmbeddedChannel(new ChannelInboundHandlerAdapter(), handler);
+        records = new TlsRecords(ourEngine, ours.pipeline().firstContext());
+    }
+
+    static Stream<Arguments> engines() {
+        return TlsEngines.all().stream()
+                .flatMap(one -> TlsEngines.all().stream().map(other -> Arguments.of(one, other)));
+    }
+
+    private static NodeTls tls(TlsEngine engine) {
+        return TLS.computeIfAbsent(
+                engine, it -> NodeTls.of("a secret of the test", NodeTls.Mode.AUTO, it, TlsStores.of(Map.of())));
+    }
 
     @BeforeEach
     void shakeHands() {
@@ -52,9 +82,9 @@ final class TlsRecordsTest {
 
     @Test
     void continuesAfterEitherSideChangesItsKeys() throws SSLException {
-        netty.engine().beginHandshake();
+        changeKeys(netty.engine());
         exchange(40_000);
-        ourEngine.beginHandshake();
+        changeKeys(ourEngine);
         exchange(40_000);
         exchange(1);
     }
@@ -76,6 +106,13 @@ final class TlsRecordsTest {
         encrypted[position] ^= 0x44;
 
         assertThatThrownBy(() -> decrypt(encrypted)).isInstanceOf(SSLException.class);
+    }
+
+    /** BoringSSL only responds to key updates. */
+    private static void changeKeys(SSLEngine engine) throws SSLException {
+        if (!(engine instanceof ReferenceCountedOpenSslEngine)) {
+            engine.beginHandshake();
+        }
     }
 
     private void exchange(int length) throws SSLException {

@@ -11,6 +11,7 @@ import com.hazelcast.internal.networking.HandlerStatus;
 import com.hazelcast.internal.networking.InboundHandler;
 import com.hazelcast.internal.networking.OutboundHandler;
 import com.hazelcast.internal.server.ServerContext;
+import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.OlderNodes;
 import java.io.IOException;
@@ -56,6 +57,7 @@ final class EncryptedMembers extends MemberContext {
                 ? MemberTlsTunnel.dialled(
                         tls, channel.remoteSocketAddress() instanceof InetSocketAddress to && older.isOlder(to))
                 : MemberTlsTunnel.accepted(tls);
+        channel.addCloseListener(closed -> tunnel.close());
         if (!channel.isClientMode()) {
             CompletableFuture.delayedExecutor(NodeTls.HANDSHAKE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                     .execute(() -> refuseUnlessProved(channel, tunnel));
@@ -127,7 +129,7 @@ final class EncryptedMembers extends MemberContext {
 
     private static void refuse(Channel channel, SSLException failure) {
         if (!NodeTls.isHangUp(failure)) {
-            refuse(channel, "it does not prove that it is a node: " + failure.getMessage());
+            refuse(channel, "it does not prove that it is a node: " + TlsContext.describe(failure));
         }
     }
 

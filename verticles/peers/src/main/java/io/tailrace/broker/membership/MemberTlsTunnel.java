@@ -2,6 +2,8 @@
 package io.tailrace.broker.membership;
 
 import com.hazelcast.internal.networking.HandlerStatus;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.util.ReferenceCountUtil;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.OlderNodes;
 import java.io.EOFException;
@@ -38,6 +40,7 @@ final class MemberTlsTunnel {
     private final NodeTls tls;
     private Protocol protocol;
     private @Nullable SSLEngine engine;
+    private boolean isHandshakeDone;
     private boolean writesLater;
     private boolean readsLater;
     private final ByteBuffer answer = ByteBuffer.wrap(OlderNodes.QUESTION);
@@ -65,7 +68,7 @@ final class MemberTlsTunnel {
     }
 
     private void encrypt(boolean dials) {
-        SSLEngine made = tls.engine(dials);
+        SSLEngine made = (dials ? tls.client() : tls.server()).newEngine(ByteBufAllocator.DEFAULT);
         engine = made;
         protocol = Protocol.TLS;
         decrypted = ByteBuffer.allocate(made.getSession().getApplicationBufferSize())
@@ -79,9 +82,12 @@ final class MemberTlsTunnel {
 
     /** Returns true if the peer has finished the TLS handshake, or was admitted without TLS. */
     synchronized boolean isProved() {
-        return protocol == Protocol.PLAIN
-                || protocol == Protocol.TLS
-                        && !opened().getSession().getProtocol().equals("NONE");
+        return protocol == Protocol.PLAIN || isHandshakeDone;
+    }
+
+    /** Frees the engine's native memory. Call it once, when the connection has closed. */
+    synchronized void close() {
+        ReferenceCountUtil.release(engine);
     }
 
     synchronized void letIn() {
@@ -121,6 +127,9 @@ final class MemberTlsTunnel {
     private HandlerStatus decrypt(ByteBuffer in, ByteBuffer out) throws SSLException, EOFException {
         SSLEngine opened = opened();
         while (true) {
+            if (!isHandshakeDone && decrypted.hasRemaining()) {
+                throw new SSLException("it sends data before it is verified");
+            }
             move(decrypted, out);
             if (decrypted.hasRemaining()) {
                 return HandlerStatus.DIRTY;
@@ -137,6 +146,7 @@ final class MemberTlsTunnel {
             } finally {
                 decrypted.flip();
             }
+            onResult(result);
             if (result.getStatus() == SSLEngineResult.Status.CLOSED) {
                 throw new EOFException("the other member has closed the connection");
             }
@@ -194,9 +204,11 @@ final class MemberTlsTunnel {
 
     private HandlerStatus encrypt(ByteBuffer in, ByteBuffer out) throws SSLException {
         SSLEngine opened = opened();
+        // After an alert, BoringSSL's engine asks for another wrap only in its result. That wrap throws the cause.
+        boolean wrapsAgain = false;
         while (true) {
             runTasks(opened);
-            HandshakeStatus status = opened.getHandshakeStatus();
+            HandshakeStatus status = wrapsAgain ? HandshakeStatus.NEED_WRAP : opened.getHandshakeStatus();
             if (status == HandshakeStatus.NEED_UNWRAP || status == HandshakeStatus.NEED_UNWRAP_AGAIN) {
                 writesLater = true;
                 return HandlerStatus.BLOCKED;
@@ -204,13 +216,25 @@ final class MemberTlsTunnel {
             if (status == HandshakeStatus.NOT_HANDSHAKING && !in.hasRemaining()) {
                 return HandlerStatus.CLEAN;
             }
+            if (!out.hasRemaining()) {
+                return HandlerStatus.DIRTY;
+            }
             SSLEngineResult result = opened.wrap(in, out);
+            onResult(result);
+            wrapsAgain = result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP;
             if (result.getStatus() == SSLEngineResult.Status.BUFFER_OVERFLOW) {
                 return HandlerStatus.DIRTY;
             }
             if (result.getStatus() == SSLEngineResult.Status.CLOSED) {
                 throw new SSLException("the connection is closed");
             }
+        }
+    }
+
+    private void onResult(SSLEngineResult result) throws SSLException {
+        if (!isHandshakeDone && result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
+            tls.verify(opened().getSession());
+            isHandshakeDone = true;
         }
     }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.peer;
 
+import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.broker.trust.NodeTls;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.ServerSSLOptions;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,12 +69,13 @@ final class InboundHandshake {
         if (proved) {
             requests.accept(frame);
         } else if (tls.isOn() && !socket.isSsl() && frame.equals(PeerFrames.ENCRYPT)) {
-            socket.upgradeToSsl(tls.server(), PeerFrames.framed(PeerFrames.ENCRYPT))
+            // The settings are those of NodeTls, which PeerVerticle has given to the server.
+            socket.upgradeToSsl(new ServerSSLOptions(), PeerFrames.framed(PeerFrames.ENCRYPT))
                     .onFailure(failure -> {
                         if (NodeTls.isHangUp(failure)) {
                             PeerVerticle.close(socket);
                         } else {
-                            refuse("it does not prove that it is a node: " + failure.getMessage());
+                            refuse("it does not prove that it is a node: " + TlsContext.describe(failure));
                         }
                     });
         } else if (tls.isRequired() && !socket.isSsl()) {

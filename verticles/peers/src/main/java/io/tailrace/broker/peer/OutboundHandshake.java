@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.peer;
 
+import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.broker.trust.NodeTls;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,9 +73,14 @@ final class OutboundHandshake {
     }
 
     private State encrypt(byte[] theirs) {
-        socket.upgradeToSsl(tls.client()).onSuccess(encrypted -> prove(theirs)).onFailure(failure -> {
+        // The settings are those of NodeTls, which PeerVerticle has given to the client.
+        ClientSSLOptions options = new ClientSSLOptions().setHostnameVerificationAlgorithm("");
+        socket.upgradeToSsl(options).onSuccess(encrypted -> prove(theirs)).onFailure(failure -> {
             if (!NodeTls.isHangUp(failure)) {
-                LOG.warn("{} does not prove that it is a node: {}", socket.remoteAddress(), failure.getMessage());
+                LOG.warn(
+                        "{} does not prove that it is a node: {}",
+                        socket.remoteAddress(),
+                        TlsContext.describe(failure));
             }
             PeerVerticle.close(socket);
         });

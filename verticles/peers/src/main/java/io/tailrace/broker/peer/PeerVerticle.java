@@ -97,10 +97,15 @@ public final class PeerVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        client = vertx.createNetClient(
-                new NetClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS).setTcpNoDelay(true));
-        NetServer listening = vertx.createNetServer(new NetServerOptions().setTcpNoDelay(true))
-                .connectHandler(this::accepted);
+        NetClientOptions outgoing =
+                new NetClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS).setTcpNoDelay(true);
+        NetServerOptions incoming = new NetServerOptions().setTcpNoDelay(true);
+        if (tls.isOn()) {
+            outgoing.setSslEngineOptions(tls.client().toEngineOptions());
+            incoming.setSslEngineOptions(tls.server().toEngineOptions());
+        }
+        client = vertx.createNetClient(outgoing);
+        NetServer listening = vertx.createNetServer(incoming).connectHandler(this::accepted);
         server = listening;
         return listening.listen(bound.port(), bound.host());
     }

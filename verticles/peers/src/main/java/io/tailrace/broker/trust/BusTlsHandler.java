@@ -2,11 +2,13 @@
 package io.tailrace.broker.trust;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
+import io.tailrace.broker.tls.TlsContext;
 import java.util.List;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -62,14 +64,11 @@ final class BusTlsHandler extends ByteToMessageDecoder {
             return;
         }
         if (in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
-            SslHandler handler = new SslHandler(tls.engine(false));
+            SslHandler handler = tls.server().newHandler(ByteBufAllocator.DEFAULT);
             handler.setHandshakeTimeoutMillis(NodeTls.HANDSHAKE_TIMEOUT_MS);
             handler.handshakeFuture().addListener(done -> {
                 if (!done.isSuccess() && !NodeTls.isHangUp(done.cause())) {
-                    refused(
-                            channel,
-                            "it does not prove that it is a node: "
-                                    + done.cause().getMessage());
+                    refused(channel, "it does not prove that it is a node: " + TlsContext.describe(done.cause()));
                 }
             });
             channel.pipeline().addAfter(channel.name(), "node-tls-failures", new Failures());

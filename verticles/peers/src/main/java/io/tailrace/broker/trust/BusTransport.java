@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.trust;
 
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
@@ -65,7 +66,7 @@ public final class BusTransport extends AcceptingTransport {
                 java.net.SocketAddress remote,
                 java.net.SocketAddress local,
                 ChannelPromise promise) {
-            SslHandler handler = new SslHandler(tls.engine(true));
+            SslHandler handler = tls.client().newHandler(ByteBufAllocator.DEFAULT);
             handler.setHandshakeTimeoutMillis(NodeTls.HANDSHAKE_TIMEOUT_MS);
             channel.pipeline().addAfter(channel.name(), "node-tls", handler);
             channel.connect(remote, local, channel.newPromise()).addListener(dialled -> {

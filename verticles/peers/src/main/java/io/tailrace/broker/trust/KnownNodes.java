@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class KnownNodes extends X509ExtendedTrustManager {
 
     private final KeyProof proof;
-    private volatile Optional<X509TrustManager> vouched;
+    private final Optional<X509TrustManager> vouched;
 
     /**
      * @param vouched the operator's trust manager, for certificates that are not derived from the secret; empty if none
@@ -26,10 +26,6 @@ final class KnownNodes extends X509ExtendedTrustManager {
     KnownNodes(KeyProof proof, Optional<X509TrustManager> vouched) {
         this.proof = proof;
         this.vouched = vouched;
-    }
-
-    void vouch(Optional<X509TrustManager> now) {
-        vouched = now;
     }
 
     /**

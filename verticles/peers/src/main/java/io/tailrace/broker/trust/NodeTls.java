@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.trust;
 
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslClosedEngineException;
+import io.netty.handler.ssl.util.KeyManagerFactoryWrapper;
+import io.netty.handler.ssl.util.TrustManagerFactoryWrapper;
+import io.tailrace.broker.tls.BoringSsl;
+import io.tailrace.broker.tls.TlsContext;
+import io.tailrace.broker.tls.TlsEngine;
+import io.tailrace.broker.tls.TlsSettings;
 import io.tailrace.protocol.tls.TlsStores;
-import io.vertx.core.http.ClientAuth;
-import io.vertx.core.net.ClientSSLOptions;
-import io.vertx.core.net.KeyCertOptions;
-import io.vertx.core.net.SSLOptions;
-import io.vertx.core.net.ServerSSLOptions;
-import io.vertx.core.net.TrustOptions;
 import java.nio.channels.ClosedChannelException;
-import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509ExtendedKeyManager;
-import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -42,75 +43,60 @@ public final class NodeTls {
     /** How long a peer may take to prove that it is a node. */
     public static final long HANDSHAKE_TIMEOUT_MS = 10_000;
 
-    static final Set<String> PROTOCOLS = Set.of("TLSv1.3");
-
-    /** The ciphers of TLS 1.3, the fastest first. */
-    private static final List<String> CIPHERS =
-            List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+    private static final String NAME = "the cluster port";
 
     private final Mode mode;
-    private final ClientSSLOptions client;
-    private final ServerSSLOptions server;
-    private final @Nullable Identity identity;
-    private final @Nullable SSLContext engines;
 
-    /** The keys and trust that handshakes use; their content may change. */
-    private record Identity(KeyProof proof, RenewableKeys keys, KnownNodes trusted) {}
+    /** Null if TLS is off. */
+    private final @Nullable Contexts contexts;
 
-    private NodeTls(Mode mode, ClientSSLOptions client, ServerSSLOptions server, @Nullable Identity identity) {
-        this.mode = mode;
-        this.identity = identity;
-        this.engines = identity == null ? null : context(identity.keys(), identity.trusted());
-        this.client = client;
-        this.server = server;
+    private record Contexts(KeyProof proof, TlsContext client, TlsContext server) {
+        /** Creates the contexts of both ends, and tests them by a handshake. */
+        static Contexts create(
+                KeyProof proof, TlsEngine engine, KeyManagerFactory keys, Optional<TrustManagerFactory> vouched) {
+            KnownNodes trusted = new KnownNodes(
+                    proof, vouched.map(factory -> first(X509TrustManager.class, factory.getTrustManagers())));
+            TlsSettings settings = new TlsSettings(
+                    engine,
+                    keys,
+                    Optional.of(new TrustManagerFactoryWrapper(trusted)),
+                    ClientAuth.REQUIRE,
+                    vouched.isPresent(),
+                    Set.of("TLSv1.3"),
+                    BoringSsl.TLS_1_3_SUITES);
+            TlsContext client = new TlsContext(NAME, TlsContext.Role.NODE_CLIENT, settings).load();
+            TlsContext server = new TlsContext(NAME, TlsContext.Role.SERVER, settings).load();
+            TlsWarmUp.play(client.newEngine(ByteBufAllocator.DEFAULT), server.newEngine(ByteBufAllocator.DEFAULT));
+            return new Contexts(proof, client, server);
+        }
     }
 
-    private static void prepare(SSLOptions options, X509ExtendedKeyManager keys, X509ExtendedTrustManager trusted) {
-        options.setKeyCertOptions(KeyCertOptions.wrap(keys))
-                .setTrustOptions(TrustOptions.wrap(trusted))
-                .setEnabledSecureTransportProtocols(PROTOCOLS);
-        CIPHERS.forEach(options::addEnabledCipherSuite);
+    private NodeTls(Mode mode, @Nullable Contexts contexts) {
+        this.mode = mode;
+        this.contexts = contexts;
     }
 
     /** Returns settings with a newly generated certificate, which is tested by a handshake. */
     public static NodeTls of(String secret, Mode mode) {
-        return of(secret, mode, new TlsStores(Optional.empty(), Optional.empty()));
+        return of(secret, mode, TlsEngine.AUTO, new TlsStores(Optional.empty(), Optional.empty()));
     }
 
     /**
      * Returns settings that also use the operator's certificates.
      *
      * @param own its key replaces the generated one, and its trust store is used in addition to the secret
-     * @throws IllegalStateException if the node would not trust its own certificate
+     * @throws IllegalStateException if the node would not trust its own certificate, or cannot use the engine
      */
-    public static NodeTls of(String secret, Mode mode, TlsStores own) {
-        return of(new KeyProof(secret), mode, own);
-    }
-
-    private static NodeTls of(KeyProof proof, Mode mode, TlsStores own) {
-        ClientSSLOptions client = new ClientSSLOptions().setHostnameVerificationAlgorithm("");
-        ServerSSLOptions server = new ServerSSLOptions().setClientAuth(ClientAuth.REQUIRED);
-        Identity identity = null;
-        if (mode != Mode.OFF) {
-            RenewableKeys keys = new RenewableKeys(shown(own).orElseGet(() -> new OwnKey(NodeCertificate.make(proof))));
-            KnownNodes trusted = new KnownNodes(proof, vouched(own));
-            prepare(client, keys, trusted);
-            prepare(server, keys, trusted);
-            identity = new Identity(proof, keys, trusted);
+    public static NodeTls of(String secret, Mode mode, TlsEngine engine, TlsStores own) {
+        if (mode == Mode.OFF) {
+            return new NodeTls(mode, null);
         }
-        NodeTls made = new NodeTls(mode, client, server, identity);
-        if (made.isOn()) {
-            TlsWarmUp.play(made.engine(true), made.engine(false));
-        }
-        return made;
-    }
-
-    private static Optional<X509ExtendedKeyManager> shown(TlsStores own) {
-        return own.keys().map(factory -> first(X509ExtendedKeyManager.class, factory.getKeyManagers()));
-    }
-
-    private static Optional<X509TrustManager> vouched(TlsStores own) {
-        return own.trusted().map(factory -> first(X509TrustManager.class, factory.getTrustManagers()));
+        KeyProof proof = new KeyProof(secret);
+        KeyManagerFactory keys =
+                own.keys().orElseGet(() -> new KeyManagerFactoryWrapper(new OwnKey(NodeCertificate.make(proof))));
+        Contexts contexts = Contexts.create(proof, engine, keys, own.trusted());
+        contexts.server().logEngine();
+        return new NodeTls(mode, contexts);
     }
 
     /**
@@ -119,14 +105,17 @@ public final class NodeTls {
      *
      * @throws IllegalStateException if the node would not trust its own certificate; the old settings then stay
      */
-    public void renew(TlsStores own) {
-        Identity changing = identity;
-        if (changing == null) {
+    public synchronized void renew(TlsStores own) {
+        if (contexts == null) {
             return;
         }
-        of(changing.proof(), mode, own);
-        shown(own).ifPresent(changing.keys()::become);
-        changing.trusted().vouch(vouched(own));
+        TlsSettings old = contexts.server().settings();
+        TlsSettings tested = Contexts.create(
+                        contexts.proof(), old.engine(), own.keys().orElse(old.keys()), own.trusted())
+                .server()
+                .settings();
+        contexts.client().renew(tested);
+        contexts.server().renew(tested);
     }
 
     private static <T> T first(Class<T> type, Object[] managers) {
@@ -137,16 +126,6 @@ public final class NodeTls {
                 .orElseThrow(() -> new IllegalStateException("this JVM has no " + type.getSimpleName()));
     }
 
-    private static SSLContext context(X509ExtendedKeyManager keys, X509ExtendedTrustManager trusted) {
-        try {
-            SSLContext made = SSLContext.getInstance("TLS");
-            made.init(new KeyManager[] {keys}, new TrustManager[] {trusted}, null);
-            return made;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM has no TLS", e);
-        }
-    }
-
     public boolean isOn() {
         return mode != Mode.OFF;
     }
@@ -155,37 +134,45 @@ public final class NodeTls {
         return mode == Mode.REQUIRED;
     }
 
-    /** Returns the options for outgoing connections. */
-    public ClientSSLOptions client() {
-        return client;
+    /** Returns the context for outgoing connections. TLS must be on. */
+    public TlsContext client() {
+        return contexts().client();
     }
 
-    /** Returns the options for incoming connections. */
-    public ServerSSLOptions server() {
-        return server;
+    /** Returns the context for incoming connections. TLS must be on. */
+    public TlsContext server() {
+        return contexts().server();
+    }
+
+    /** Verifies the peer of a bare engine, which skips that for a resumed session. */
+    public void verify(SSLSession session) throws SSLException {
+        Object[] chain = session.getPeerCertificates();
+        try {
+            first(
+                            X509TrustManager.class,
+                            server().settings().trusted().orElseThrow().getTrustManagers())
+                    .checkClientTrusted(Arrays.copyOf(chain, chain.length, X509Certificate[].class), "UNKNOWN");
+        } catch (CertificateException e) {
+            throw new SSLException(e);
+        }
+    }
+
+    private Contexts contexts() {
+        if (contexts == null) {
+            throw new IllegalStateException("nothing is encrypted between nodes");
+        }
+        return contexts;
     }
 
     /** Returns true if the peer disconnected during the handshake, as a node does when it stops or times out. */
     public static boolean isHangUp(Throwable failure) {
         for (Throwable it = failure; it != null; it = it.getCause()) {
             if (it instanceof ClosedChannelException
+                    || it instanceof SslClosedEngineException
                     || String.valueOf(it.getMessage()).contains("user_canceled")) {
                 return true;
             }
         }
         return false;
-    }
-
-    /** Creates an engine for a connection outside Vert.x. TLS must be on. */
-    public SSLEngine engine(boolean dials) {
-        SSLContext context = engines;
-        if (context == null) {
-            throw new IllegalStateException("nothing is encrypted between nodes");
-        }
-        SSLEngine engine = context.createSSLEngine();
-        engine.setUseClientMode(dials);
-        engine.setNeedClientAuth(true);
-        engine.setEnabledProtocols(PROTOCOLS.toArray(String[]::new));
-        return engine;
     }
 }

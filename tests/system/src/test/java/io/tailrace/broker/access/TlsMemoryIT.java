@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.NodeJvm;
+import io.tailrace.support.Command;
+import io.tailrace.support.Eventually;
+import io.tailrace.support.FreePorts;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.OpenSSLEngineOptions;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** BoringSSL's memory is outside the heap and the buffers, where no limit would stop a leak. {@code -Dtailrace.tls.full=true} makes 100,000 handshakes. */
+@Tag("cluster")
+@EnabledOnOs(OS.LINUX)
+final class TlsMemoryIT {
+    private static final String HOST = "127.0.0.1";
+    private static final int HANDSHAKES = Boolean.getBoolean("tailrace.tls.full") ? 100_000 : 2_000;
+    private static final int HANDSHAKES_PER_ROUND = 8;
+    private static final int TIMEOUT_MS = (int) Eventually.TIMEOUT.toMillis();
+
+    /** Less than the engines of one kind of handshake would take in the short run. */
+    private static final long MAX_GROWTH_KIB = 1_536;
+
+    private final Vertx vertx = Vertx.vertx();
+    private final int kafkaPort = FreePorts.one();
+    private final int verifyingPort = FreePorts.one();
+    private final int httpPort = FreePorts.one();
+
+    @TempDir
+    Path dir;
+
+    @AfterEach
+    void close() {
+        vertx.close().await();
+    }
+
+    @Test
+    @Timeout(1_800)
+    void staysLevelAfterCompletedAndFailedHandshakes() throws Exception {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 1)) {
+            start(cluster);
+            shakeHands(200);
+            long beforeKib = nativeKib(cluster.pid(1));
+
+            shakeHands(HANDSHAKES);
+
+            cluster.eventually(() -> {
+                long afterKib = nativeKib(cluster.pid(1));
+                System.out.println("native KiB before and after: " + beforeKib + ", " + afterKib);
+                assertThat(afterKib - beforeKib).isLessThan(MAX_GROWTH_KIB);
+            });
+        }
+    }
+
+    private void start(ClusterProcesses cluster) throws Exception {
+        Certificates certificates = new Certificates(dir);
+        Path identity = certificates.identity("node");
+        List<String> flags = new ArrayList<>(NodeJvm.SMALL);
+        // A finalizer would hide an engine that its connection has not freed.
+        flags.addAll(List.of("-XX:NativeMemoryTracking=summary", "--finalization=disabled"));
+        Path file = Files.writeString(
+                dir.resolve("node.properties"),
+                """
+                log.dirs=%s
+                log.dir.min.free.bytes=0
+                listeners=SASL_SSL://127.0.0.1:%d,SSL://127.0.0.1:%d
+                http.port=%d
+                http.security.protocol=ssl
+                ssl.engine=native
+                ssl.keystore.location=%s
+                ssl.keystore.password=changeit
+                ssl.truststore.location=%s
+                ssl.truststore.password=changeit
+                listener.name.ssl.ssl.client.auth=required
+                """
+                        .formatted(
+                                cluster.data(1),
+                                kafkaPort,
+                                verifyingPort,
+                                httpPort,
+                                identity,
+                                certificates.trusting("trusted", identity)));
+        List<String> command = NodeJvm.tailrace(flags);
+        command.addAll(List.of("start", "--config", file.toString()));
+        cluster.run(1, command);
+        cluster.eventually(() -> assertThat(cluster.printed(1)).anyMatch(line -> line.contains("Ctrl-C stops it")));
+    }
+
+    private void shakeHands(int count) throws Exception {
+        byte[] hello = clientHello();
+        byte[] damaged = hello.clone();
+        Arrays.fill(damaged, 40, damaged.length, (byte) -1);
+        NetClient client = client("TLSv1.3");
+        NetClient older = client("TLSv1.2");
+        for (int done = 0; done < count; done += HANDSHAKES_PER_ROUND) {
+            for (int port : List.of(kafkaPort, httpPort)) {
+                client.connect(port, HOST).compose(NetSocket::close).await();
+                abandon(port, hello);
+                abandon(port, damaged);
+            }
+            older.connect(httpPort, HOST).compose(NetSocket::close).await();
+            assertThat(older.connect(verifyingPort, HOST).otherwiseEmpty().await())
+                    .isNull();
+        }
+    }
+
+    private NetClient client(String version) {
+        return vertx.createNetClient(new NetClientOptions()
+                .setSsl(true)
+                .setSslEngineOptions(new OpenSSLEngineOptions())
+                .setEnabledSecureTransportProtocols(Set.of(version))
+                .setSslHandshakeTimeout(Eventually.TIMEOUT.toSeconds())
+                .setTrustAll(true)
+                .setHostnameVerificationAlgorithm(""));
+    }
+
+    private static byte[] clientHello() throws Exception {
+        SSLEngine engine = SSLContext.getDefault().createSSLEngine();
+        engine.setUseClientMode(true);
+        byte[] hello = new byte[engine.getSession().getPacketBufferSize()];
+        return Arrays.copyOf(
+                hello,
+                engine.wrap(ByteBuffer.allocate(0), ByteBuffer.wrap(hello)).bytesProduced());
+    }
+
+    /** Sends the first message of a handshake, and resets the connection when the node has responded. */
+    private static void abandon(int port, byte[] hello) throws IOException {
+        try (Socket socket = new Socket(HOST, port)) {
+            socket.setSoTimeout(TIMEOUT_MS);
+            socket.setSoLinger(true, 0);
+            socket.getOutputStream().write(hello);
+            socket.getInputStream().readNBytes(1);
+        }
+    }
+
+    /** Returns what the C library has allocated for others than the JVM. */
+    private static long nativeKib(long pid) throws Exception {
+        String info = Command.of(Command.jdkTool("jcmd"), Long.toString(pid), "VM.info")
+                .run()
+                .assertSuccess();
+        Matcher all = Pattern.compile("C-Heap outstanding allocations: (\\d+)K").matcher(info);
+        Matcher ofJvm = Pattern.compile("malloc: (\\d+)KB").matcher(info);
+        assumeTrue(all.find() && ofJvm.find(), "this JVM does not report the C library's allocations");
+        return Long.parseLong(all.group(1)) - Long.parseLong(ofJvm.group(1));
+    }
+}
