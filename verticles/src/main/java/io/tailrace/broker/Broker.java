@@ -279,7 +279,8 @@ public final class Broker {
                         config.fetch().byRack()),
                 new ClusterApis(nodeId, view, core.nodes),
                 core.schemas,
-                core.metadata.properties());
+                core.metadata.properties(),
+                core.racks);
 
         new LoopbackWatch(config).follow(view);
         HttpGate gate = new HttpGate(() -> core.live.get().http().reach());

@@ -4,8 +4,10 @@ package io.tailrace.broker;
 import io.netty.handler.ssl.SslContext;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.produce.SchemaValidation;
+import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
+import io.tailrace.broker.gateway.LookupCalls;
 import io.tailrace.broker.gateway.StreamCalls;
 import io.tailrace.broker.gateway.ValidatedLogs;
 import io.tailrace.broker.metrics.GatewayMeters;
@@ -26,14 +28,18 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.admin.LagHistory;
 import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
+import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.kafka.KafkaSockets;
 import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.log.TailReaders;
+import io.tailrace.gateway.log.WorkerLanes;
+import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.presence.Audience;
 import io.tailrace.gateway.presence.Signals;
@@ -88,16 +94,19 @@ final class GatewayDeployment {
     }
 
     /** The parts that read logs in the background, and must stop before the shards. */
-    private record Followers(KeyIndexes keys, Tables tables, Revocations revocations, DurableStreams streams) {
+    private record Followers(
+            KeyIndexes indexes, Lookups keys, Tables tables, Revocations revocations, DurableStreams streams) {
         Future<Void> close() {
             revocations.close();
             tables.close();
-            return streams.close().eventually(keys::close);
+            keys.close();
+            return streams.close().eventually(indexes::close);
         }
     }
 
     /** What there is beside this node. */
-    record Peers(LogShards logs, KafkaApis apis, SchemaRegistry registry, NodeProperties properties) {}
+    record Peers(
+            LogShards logs, KafkaApis apis, SchemaRegistry registry, NodeProperties properties, RackTraffic racks) {}
 
     /**
      * The access control and TLS settings of the gateway's HTTP port.
@@ -129,22 +138,17 @@ final class GatewayDeployment {
                 http.compresses(),
                 http.developmentTopic(),
                 door.tls());
-        KeyIndexes keys = new KeyIndexes(
-                vertx,
-                peers.logs(),
-                metadata,
-                space.guard(new RealDisk()),
-                config.storage().dirs().getFirst().resolve(KEY_INDEXES),
-                config.storage().minFreeBytes());
+        KeyIndexes indexes = keyIndexes(peers.logs(), metadata);
+        Lookups keys = startLookups(peers, metadata, indexes);
         Visitor node = new Visitor(NodeApis.NODE, "", door.access());
         Revocations revocations = new Revocations(vertx, peers.logs(), metadata, peers.apis(), node);
         LogShards logs = new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry()));
         Function<TopicImage, LogConfig> configs =
                 topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
-        DurableStreams streams =
-                startStreams(logs, configs, metadata, keys, telling.gateway().durableStreams());
-        Tables tables = tables(logs, metadata, configs);
-        followers.set(new Followers(keys, tables, revocations, streams));
+        DurableStreams streams = startStreams(
+                logs, configs, metadata, keys.atThisNode(), telling.gateway().durableStreams());
+        Tables tables = tables(logs, keys, metadata, configs);
+        followers.set(new Followers(indexes, keys, tables, revocations, streams));
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
                 revocations,
@@ -185,12 +189,39 @@ final class GatewayDeployment {
                 .recover(failure -> withoutIt(http, failure));
     }
 
-    private Tables tables(LogShards logs, MetadataView metadata, Function<TopicImage, LogConfig> configs) {
+    private KeyIndexes keyIndexes(LogShards logs, MetadataView metadata) {
+        KeyIndexes.Settings settings = new KeyIndexes.Settings(
+                config.node().id(),
+                space.guard(new RealDisk()),
+                config.storage().dirs().getFirst().resolve(KEY_INDEXES),
+                config.storage().minFreeBytes(),
+                WorkerLanes.countForThisProcess());
+        return new KeyIndexes(vertx, logs, metadata, settings);
+    }
+
+    /** Answers look-ups in this node's logs, also for other nodes, and also if it has no HTTP port. */
+    private Lookups startLookups(Peers peers, MetadataView metadata, KeyIndexes indexes) {
+        int nodeId = config.node().id();
+        LookupCalls calls = new LookupCalls(vertx, nodeId, metadata, peers.racks());
+        Lookups.Dependencies deps = new Lookups.Dependencies(
+                nodeId, metadata, peers.logs(), indexes, new RegistryLag(peers.registry()), calls);
+        Lookups lookups = new Lookups(
+                vertx,
+                deps,
+                WorkerLanes.countForThisProcess(),
+                Runtime.getRuntime().maxMemory() / 8);
+        calls.serve(lookups.server());
+        return lookups;
+    }
+
+    private Tables tables(
+            LogShards logs, Lookups keys, MetadataView metadata, Function<TopicImage, LogConfig> configs) {
         return new Tables(
                 vertx,
-                logs,
-                metadata,
-                topic -> configs.apply(topic).compaction().deleteRetentionMs(),
+                new Tables.Dependencies(logs, keys, metadata, topic -> configs.apply(topic)
+                        .compaction()
+                        .deleteRetentionMs()),
+                WorkerLanes.countForThisProcess(),
                 Runtime.getRuntime().maxMemory() / 4);
     }
 
@@ -199,7 +230,7 @@ final class GatewayDeployment {
             LogShards logs,
             Function<TopicImage, LogConfig> configs,
             MetadataView metadata,
-            KeyIndexes keys,
+            KeyLookups keys,
             StreamMeters meters) {
         int nodeId = config.node().id();
         StreamCalls calls = new StreamCalls(vertx, nodeId, metadata);

@@ -10,10 +10,10 @@ import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.kafka.KafkaSockets;
-import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.gateway.log.TailReaders;
+import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;
 import io.tailrace.gateway.subscription.EndUsers;
@@ -43,7 +43,7 @@ public record GatewayDependencies(
         PublishSessions sessions,
         TailReaders tails,
         RecentReads recentReads,
-        KeyIndexes keys,
+        Lookups keys,
         Tables tables,
         DurableStreams streams,
         EndUsers users,

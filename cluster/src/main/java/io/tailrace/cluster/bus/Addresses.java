@@ -23,6 +23,7 @@ public final class Addresses {
     private static final String BACKUP = "backup.";
     private static final String REPLICAS = "replicas.";
     private static final String STREAMS = "streams.";
+    private static final String LOOKUPS = "lookups.";
     private static final String TIERING = "tiering.";
     private static final String STORE = "store.";
     private static final String PING = "ping.";
@@ -39,6 +40,7 @@ public final class Addresses {
             BACKUP,
             REPLICAS,
             STREAMS,
+            LOOKUPS,
             TIERING,
             STORE,
             PING);
@@ -136,6 +138,11 @@ public final class Addresses {
     /** Returns the cluster-wide address at which a node serves durable streams. Earlier releases do not listen there. */
     public static String streams(int node) {
         return STREAMS + node;
+    }
+
+    /** Returns the clustered address at which a node answers look-ups by key. Nodes before 0.6.0 do not listen there. */
+    public static String lookups(int node) {
+        return LOOKUPS + node;
     }
 
     /**

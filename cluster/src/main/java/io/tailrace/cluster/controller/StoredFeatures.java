@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * and its value is {@code brokerEpoch,feature=level,...}. The epoch voids the entry if the node has since registered
  * with a controller of an earlier release, perhaps after a downgrade.
  */
-final class StoredFeatures {
+public final class StoredFeatures {
 
     private static final ConfigTarget TARGET = new ConfigTarget(ConfigTarget.Kind.BROKER, "node-features");
 
@@ -45,7 +45,7 @@ final class StoredFeatures {
     }
 
     /** Returns the levels of the node's last registered process, or empty if they are unknown. */
-    static Optional<Map<String, Short>> of(int node, ClusterImage image) {
+    public static Optional<Map<String, Short>> of(int node, ClusterImage image) {
         return entry(node, image).map(value -> {
             Map<String, Short> levels = new HashMap<>();
             for (String part : value.split(",", -1)) {

@@ -113,6 +113,11 @@ public final class ClusterLogs implements LogShards {
                 : ask(partition, request, Optional.empty());
     }
 
+    @Override
+    public <R> Future<R> askOwn(PartitionKey partition, LogRequest<R> request) {
+        return bus.ask(bus.shardOf(partition), request);
+    }
+
     private Future<Read.Reply> readNearby(PartitionKey partition, Read read) {
         OptionalInt follower = followersServe ? nearerFollower(partition) : OptionalInt.empty();
         if (follower.isEmpty()) {

@@ -177,7 +177,11 @@ final class SimNode implements ClusterLinks {
     private void serve() {
         ClusterLogs logs = parts().newLogs();
         revocations = new Revocations(vertx, logs, core.metadata(), parts().newApis(), VISITOR);
-        keyIndexes = new KeyIndexes(vertx, logs, core.metadata(), disk, Host.LOG_DIRECTORY.resolve("key-indexes"), 0);
+        keyIndexes = new KeyIndexes(
+                vertx,
+                logs,
+                core.metadata(),
+                new KeyIndexes.Settings(config.node().id(), disk, Host.LOG_DIRECTORY.resolve("key-indexes"), 0, 1));
         runsSinceMs = cluster.scheduler.nowMs();
         isServing = true;
     }

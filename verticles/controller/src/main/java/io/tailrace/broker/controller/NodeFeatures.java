@@ -29,6 +29,9 @@ import java.util.TreeMap;
  */
 public final class NodeFeatures {
 
+    /** The feature of nodes that answer look-ups by key for other nodes. */
+    public static final String LOOKUPS = "key.lookups";
+
     private static final Map<String, FeatureLevels> LEVELS = Map.of(
             "metadata.version", new FeatureLevels((short) 7, (short) 30, (short) 30),
             "group.version", new FeatureLevels((short) 0, (short) 1, (short) 1),
@@ -60,6 +63,7 @@ public final class NodeFeatures {
         }
         all.put(ImportState.FEATURE, new FeatureLevels((short) 0, ImportState.SEALED_LOGINS, (short) 0));
         all.put(ImportState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        all.put(LOOKUPS, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(StreamTopics.FEATURE, new FeatureLevels((short) 0, StreamTopics.VERSION_2, (short) 0));
         all.put(LeaderRacks.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));

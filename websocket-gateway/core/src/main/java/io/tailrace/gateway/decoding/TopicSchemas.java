@@ -45,7 +45,17 @@ public final class TopicSchemas {
      * subjects.
      */
     public static TopicSchemas shared(RegistryLag lag, TopicImage topic, Visitor visitor) {
-        return new TopicSchemas(lag, topic, visitor.administers() ? ALL : NONE);
+        return shared(lag, topic, visitor.administers());
+    }
+
+    /** Returns the schemas of a subscription on another node, whose {@link #allowsAll} is given. */
+    public static TopicSchemas shared(RegistryLag lag, TopicImage topic, boolean allowsAll) {
+        return new TopicSchemas(lag, topic, allowsAll ? ALL : NONE);
+    }
+
+    /** Returns true for the schemas of an administrator's subscription. */
+    public boolean allowsAll() {
+        return seesTopic.equals(ALL);
     }
 
     /** Returns only the schemas of the topic's own subjects, which all its readers may use. */

@@ -8,6 +8,7 @@ import io.tailrace.log.disk.StorageException;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
@@ -24,17 +25,22 @@ record IndexDirectories(Disk disk, Path root) {
     private static final Pattern NAME = Pattern.compile("[\\w-]{22}\\.\\d+");
 
     Path of(PartitionKey partition) {
-        return root.resolve(partition.topicId() + "." + partition.partition());
+        return root.resolve(name(partition));
+    }
+
+    static String name(PartitionKey partition) {
+        return partition.topicId() + "." + partition.partition();
     }
 
     /** Deletes the indexes that are not open, if their topic no longer exists or they have not changed for a week. */
-    void deleteUnused(Set<PartitionKey> open, Set<Uuid> topicIds, long nowMs) {
+    void deleteUnused(Predicate<String> isOwn, Set<PartitionKey> open, Set<Uuid> topicIds, long nowMs) {
         Set<Path> inUse = open.stream().map(this::of).collect(Collectors.toSet());
         Set<String> topics = topicIds.stream().map(Uuid::toString).collect(Collectors.toSet());
         for (String name : disk.list(root)) {
             Path directory = root.resolve(name);
             boolean exists = topics.contains(name.substring(0, Math.max(0, name.lastIndexOf('.'))));
             if (NAME.matcher(name).matches()
+                    && isOwn.test(name)
                     && !inUse.contains(directory)
                     && (!exists || nowMs - disk.modifiedMs(directory) > DELETE_IDLE_MS)) {
                 delete(directory);

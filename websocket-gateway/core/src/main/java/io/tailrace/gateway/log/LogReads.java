@@ -107,13 +107,13 @@ public final class LogReads {
     private final MetadataView metadata;
     private final WorkerExecutor workers;
     private final Backlog backlog;
-    private final KeyIndexes keys;
+    private final KeyLookups keys;
     private final RecentReads recent;
     private final Later later;
 
     public LogReads(
             LogShards logs,
-            KeyIndexes keys,
+            KeyLookups keys,
             RecentReads recent,
             MetadataView metadata,
             WorkerExecutor workers,
@@ -294,7 +294,7 @@ public final class LogReads {
     }
 
     /** Like {@link #ask}, but with follower reads the nearest in-sync replica supplies the records. */
-    static Future<Read.Result> askNearby(
+    public static Future<Read.Result> askNearby(
             LogShards logs, PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
         return logs.ask(
                         partition,
@@ -351,7 +351,7 @@ public final class LogReads {
      * Returns a supplier of the records' bytes. Its first call copies them from the files, which blocks, and releases
      * the records. Later calls return the same copy.
      */
-    static Supplier<ByteBuffer> copyOnce(LogRead.Records records) {
+    public static Supplier<ByteBuffer> copyOnce(LogRead.Records records) {
         return new Supplier<>() {
             private @Nullable ByteBuffer copy;
 

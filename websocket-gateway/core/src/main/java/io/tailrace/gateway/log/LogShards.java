@@ -22,6 +22,11 @@ public interface LogShards {
      */
     <R> Future<R> ask(PartitionKey partition, LogRequest<R> request);
 
+    /** Like {@link #ask}, but the request goes to this node's shard even if another node leads the partition. */
+    default <R> Future<R> askOwn(PartitionKey partition, LogRequest<R> request) {
+        return ask(partition, request);
+    }
+
     /**
      * Runs ListOffsets with read_committed isolation for any partitions of the cluster. Completes on the caller's
      * context with one result for each part, and never fails.

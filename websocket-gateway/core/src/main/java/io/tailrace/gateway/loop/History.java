@@ -2,15 +2,17 @@
 package io.tailrace.gateway.loop;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.http.HttpMemory;
-import io.tailrace.gateway.log.LogSearch;
+import io.tailrace.gateway.lookup.LogSearch;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.SearchPlan;
 import io.tailrace.gateway.search.SearchScan;
 import io.tailrace.gateway.subscription.EventLoopServices;
 import io.tailrace.gateway.wire.Range;
 import io.tailrace.log.keys.KeyHits;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
@@ -50,6 +52,11 @@ public final class History {
 
     /** How long a search waits for a key index that is still being built. It has no memory reserved meanwhile. */
     private static final long INDEX_WAIT_MS = 30_000;
+
+    /** A search that meets a change of leader is repeated after pauses that double, until the time is over. */
+    private static final long FIRST_RETRY_MS = 50;
+
+    private static final long RETRY_TIME_MS = 3_000;
 
     private static final LogSearch.Bounds MEMORY = new LogSearch.Bounds(0, 1 << 20);
 
@@ -125,29 +132,52 @@ public final class History {
      * until the consumer's future completes.
      */
     public Future<Void> newest(Request request, Function<Result, Future<Void>> consumer) {
-        LineKey key = new LineKey(request.topic().id(), request.scan().filter().restrictsKey());
-        Line line = lines.computeIfAbsent(key, first -> new Line());
-        long queriesAtArrival = line.queries;
-        return inTurn(key, line, () -> line.ranges(request, queriesAtArrival)
-                        .compose(ranges -> search(request, ranges)))
+        boolean hasLeaders = request.partitions().stream()
+                .allMatch(it -> request.topic().partitions().get(it).leader() != PartitionImage.NO_LEADER);
+        return searchRetrying(request, FIRST_RETRY_MS, SteadyClock.nowMs() + (hasLeaders ? RETRY_TIME_MS : 0))
                 .compose(found -> {
-                    found.getKey()
-                            .shrink(found.getValue().matches().stream()
-                                    .mapToLong(History::size)
-                                    .sum());
-                    return context.succeededFuture(found.getValue())
+                    found.memory.shrink(found.result.matches().stream()
+                            .mapToLong(History::size)
+                            .sum());
+                    return context.succeededFuture(found.result)
                             .compose(consumer)
-                            .onComplete(any -> found.getKey().close());
+                            .onComplete(any -> found.memory.close());
                 });
     }
 
-    private Future<Map.Entry<HttpMemory.Share, Result>> search(Request request, List<Range> ranges) {
+    /** @param lacksPartition true if a partition was unavailable */
+    private record Attempt(HttpMemory.Share memory, Result result, boolean lacksPartition) {}
+
+    /** Pauses without a turn and without memory, so that a partition that stays unavailable does not fill the queue. */
+    private Future<Attempt> searchRetrying(Request request, long pauseMs, long deadlineMs) {
+        LineKey key = new LineKey(request.topic().id(), request.scan().filter().restrictsKey());
+        Line line = lines.computeIfAbsent(key, first -> new Line());
+        long queriesAtArrival = line.queries;
+        boolean mayRetry = SteadyClock.nowMs() < deadlineMs;
+        return inTurn(key, line, () -> line.ranges(request, queriesAtArrival)
+                        .compose(ranges -> search(
+                                request,
+                                mayRetry && ranges.size() < request.partitions().size() ? List.of() : ranges)))
+                .compose(attempt -> {
+                    if (!mayRetry
+                            || !attempt.lacksPartition
+                            || !request.isWanted().getAsBoolean()) {
+                        return Future.succeededFuture(attempt);
+                    }
+                    attempt.memory.close();
+                    return context.timer(pauseMs, TimeUnit.MILLISECONDS)
+                            .compose(due -> searchRetrying(request, 2 * pauseMs, deadlineMs));
+                });
+    }
+
+    private Future<Attempt> search(Request request, List<Range> ranges) {
         return loop.search()
                 .newestHits(request.topic(), ranges, request.scan().filter(), request.count(), INDEX_WAIT_MS)
-                .compose(hits -> reserve(request).compose(share -> context.succeededFuture()
-                        .compose(now -> new Search(request, ranges, hits).start())
+                .map(hits -> new Search(request, ranges, hits))
+                .compose(search -> reserve(request).compose(share -> context.succeededFuture()
+                        .compose(now -> search.start())
                         .onFailure(failure -> share.close())
-                        .map(result -> Map.entry(share, result))));
+                        .map(result -> new Attempt(share, result, search.lacksPartition()))));
     }
 
     private static long size(Match match) {
@@ -240,6 +270,10 @@ public final class History {
                     });
         }
 
+        boolean lacksPartition() {
+            return !unread.isEmpty() || ranges.size() < request.partitions().size();
+        }
+
         private Result result(List<Range> rest) {
             matches.sort(Comparator.comparingLong(Match::timestampMs)
                     .thenComparingInt(Match::partition)
@@ -256,9 +290,7 @@ public final class History {
                     older.add(new Range(range.partition(), range.from(), until, Range.UNKNOWN));
                 }
             }
-            boolean isPartial = !unread.isEmpty()
-                    || ranges.size() < request.partitions().size()
-                    || (matches.size() < request.count() && !rest.isEmpty());
+            boolean isPartial = lacksPartition() || (matches.size() < request.count() && !rest.isEmpty());
             return new Result(ranges, matches, older, isPartial);
         }
     }

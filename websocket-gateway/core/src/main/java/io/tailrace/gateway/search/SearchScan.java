@@ -11,14 +11,13 @@ import io.tailrace.gateway.wire.BatchScan;
 import io.tailrace.gateway.wire.ChunkWriter;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.Range;
+import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.gateway.wire.Utf8;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.Objects;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
@@ -86,10 +85,8 @@ public final class SearchScan {
      *
      * @param until the first offset that is not searched
      * @param roomBytes the total size of JSON to produce; further matches are returned without their JSON
-     * @param hits the only offsets that can match; null if any can. The set must not change during the scan
      */
-    public record Part(
-            PartitionKey partition, Position from, long until, long roomBytes, @Nullable NavigableSet<Long> hits) {}
+    public record Part(PartitionKey partition, Position from, long until, long roomBytes) {}
 
     /**
      * The result of scanning some batches.
@@ -106,14 +103,14 @@ public final class SearchScan {
         BatchScan scan = new BatchScan(part.from());
         Tally tally = new Tally(part);
         scan.run(aborted, batches, tally);
-        return new Seen(
-                tally.matches,
-                scan.position(),
-                tally.records,
-                tally.bytes,
-                tally.foundBytes,
-                tally.firstMs,
-                tally.lastMs);
+        return tally.seen(scan.position());
+    }
+
+    /** Scans {@link SelectedRecords}. They do not tell where to continue, so the result has the position of the part. */
+    public Seen run(Part part, ByteBuffer selected) {
+        Tally tally = new Tally(part);
+        SelectedRecords.forEach(selected, (record, isValueOmitted) -> tally.visit(record));
+        return tally.seen(part.from());
     }
 
     private boolean fits(Record record) {
@@ -151,11 +148,8 @@ public final class SearchScan {
             this.part = part;
         }
 
-        @Override
-        public long firstWanted(long offset) {
-            return part.hits() == null
-                    ? offset
-                    : Objects.requireNonNullElse(part.hits().ceiling(offset), Long.MAX_VALUE);
+        Seen seen(Position next) {
+            return new Seen(matches, next, records, bytes, foundBytes, firstMs, lastMs);
         }
 
         @Override

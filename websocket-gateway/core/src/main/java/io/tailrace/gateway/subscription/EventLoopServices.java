@@ -3,9 +3,9 @@ package io.tailrace.gateway.subscription;
 
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.log.LogReads;
-import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
+import io.tailrace.gateway.lookup.LogSearch;
 import io.tailrace.gateway.table.Tables;
 import io.vertx.core.Vertx;
 

@@ -2,31 +2,33 @@
 package io.tailrace.gateway.table;
 
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.bus.ReadGate;
-import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.log.LogReads;
-import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.lookup.LookupCall.Select;
+import io.tailrace.gateway.lookup.LookupCall.Selected;
+import io.tailrace.gateway.lookup.PackedOffsets;
+import io.tailrace.gateway.lookup.ValueFilter;
 import io.tailrace.gateway.wire.Range;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
-import java.nio.ByteBuffer;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.function.BiConsumer;
+import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Reads one partition into a table, with one read in flight at a time. Belongs to the thread of {@link Tables}. */
+/** Follows the end of one partition for a table, with one read at a time. Belongs to its {@link TableLane}. */
 final class PartitionFollower {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionFollower.class);
 
-    private static final int CATCH_UP_BYTES = 512 * 1024;
+    static final int CATCH_UP_BYTES = 256 * 1024;
 
     /** Reads at the end of the log are small, because all partitions have one in flight. */
     private static final int WAITING_BYTES = 16 * 1024;
@@ -35,20 +37,25 @@ final class PartitionFollower {
     private static final long WAIT_MS = 1_000;
 
     private static final long PACE_MS = 2;
-    private static final long RETRY_MS = 200;
+    static final long RETRY_MS = 200;
 
     /** A change of leader takes less than this, so readers do not notice it. */
-    private static final long OFFLINE_MS = 3_000;
+    static final long OFFLINE_MS = 3_000;
 
     /** The interval of audits that only free the memory of expired tombstones. */
     private static final long IDLE_AUDIT_MS = 30_000;
 
     private static final long UNKNOWN = Long.MAX_VALUE;
 
-    private final Tables node;
+    private final TableLane lane;
     private final TableHost host;
     private final PartitionKey partition;
     private final PartitionRows rows;
+    private final Map<KeyRanges.Kind, PartitionLoader> loaders = new EnumMap<>(KeyRanges.Kind.class);
+    private final long id = ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
+
+    /** The number of the current read. The result of an earlier one is ignored. */
+    private long reads;
 
     /** The offset that the running sync waits for. */
     private long syncEnd = UNKNOWN;
@@ -62,28 +69,50 @@ final class PartitionFollower {
     private long currentAsOfMs = SteadyClock.nowMs();
     private long answeredMs = currentAsOfMs;
     private long auditedMs = currentAsOfMs;
+    private boolean hasBegun;
+    private boolean isWaiting;
     private boolean isAtEnd;
     private boolean isQueued;
     private boolean isFailing;
     private boolean isOffline;
     private boolean auditsNext;
 
-    PartitionFollower(Tables node, TableHost host, PartitionKey partition, PartitionRows rows) {
-        this.node = node;
+    PartitionFollower(TableLane lane, TableHost host, PartitionKey partition, PartitionRows rows) {
+        this.lane = lane;
         this.host = host;
         this.partition = partition;
         this.rows = rows;
+        for (KeyRanges.Kind kind : KeyRanges.Kind.values()) {
+            loaders.put(kind, new PartitionLoader(lane, host, this, rows.backfill(kind), host.searches(kind)));
+        }
+    }
+
+    PartitionKey partition() {
+        return partition;
     }
 
     void beginSync() {
         syncs++;
         syncEnd = UNKNOWN;
+        hurry();
     }
 
-    /** Takes the partition's offsets, which were looked up after the sync began. */
-    void syncTo(Range range) {
-        syncEnd = Math.min(syncEnd, range.until());
-        rows.startAt(range.from());
+    /** Replaces a waiting read if the table needs the position to advance. Records of other keys would not end its wait. */
+    void hurry() {
+        if (isWaiting && isUrgent()) {
+            read();
+        }
+    }
+
+    private boolean isUrgent() {
+        return rows.position().offset() < syncEnd || rows.awaitsRead() || rows.isInDoubt();
+    }
+
+    /** Returns the last range of a kind for which readers need not wait. */
+    long settledUpTo(KeyRanges.Kind kind, long nowMs) {
+        return isOffline
+                ? Long.MAX_VALUE
+                : Objects.requireNonNull(loaders.get(kind)).settledUpTo(nowMs);
     }
 
     boolean isSynced() {
@@ -91,7 +120,7 @@ final class PartitionFollower {
     }
 
     boolean isPartial() {
-        return isOffline;
+        return isOffline || rows.isOverdue();
     }
 
     void tick(long nowMs) {
@@ -106,83 +135,100 @@ final class PartitionFollower {
         if (host.isClosed()) {
             return;
         }
-        boolean isAuditing = rows.auditOffset() != PartitionRows.NO_AUDIT;
-        auditsNext = isAuditing && !auditsNext;
-        if (isAtEnd && !isAuditing) {
-            follow(SteadyClock.nowMs() + WAIT_MS, WAITING_BYTES).onComplete(this::readAgain);
+        long number = ++reads;
+        isWaiting = false;
+        if (lane.isOverLimit()) {
+            lane.after(PACE_MS, this::read);
             return;
         }
-        isQueued = true;
-        node.inTurn(() -> {
-            isQueued = false;
-            if (host.isClosed()) {
-                return Future.succeededFuture();
+        auditsNext = rows.isAuditing() && !auditsNext;
+        Future<Void> read;
+        if (!hasBegun) {
+            read = begin();
+        } else if (isAtEnd && !auditsNext) {
+            isWaiting = !isUrgent() && !rows.isAuditing();
+            read = follow(isWaiting ? WAIT_MS : 0, WAITING_BYTES);
+        } else {
+            isQueued = true;
+            read = lane.catchUps().run(() -> auditsNext ? audit() : follow(0, CATCH_UP_BYTES));
+        }
+        read.onComplete(result -> {
+            if (number == reads && !host.isClosed()) {
+                readAgain(result);
             }
-            return (auditsNext ? audit() : follow(0, CATCH_UP_BYTES)).onComplete(this::readAgain);
         });
     }
 
     private void readAgain(AsyncResult<Void> read) {
-        if (host.isClosed()) {
-            return;
-        }
+        isWaiting = false;
+        isQueued = false;
         if (read.succeeded()) {
             answeredMs = SteadyClock.nowMs();
+            loaders.values().forEach(PartitionLoader::advance);
+        } else if (read.cause() instanceof OffsetOutOfRangeException) {
+            // The log was truncated. The pause keeps a log that always says so from causing a busy loop.
+            lane.after(RETRY_MS, () -> lane.rebuild(host));
+            return;
         } else if (!isFailing) {
-            boolean isExpected =
-                    read.cause() instanceof RetriableException && !(read.cause() instanceof CorruptRecordException);
-            LOG.atLevel(isExpected ? Level.DEBUG : Level.WARN)
-                    .setCause(read.cause())
-                    .log("{}: a read for a table failed, and is retried", partition.topicPartition());
+            logFailure(read.cause());
         }
         isFailing = read.failed();
         host.onProgress();
         if (isFailing || isAtEnd) {
-            node.after(isFailing ? RETRY_MS : PACE_MS, this::read);
+            lane.after(isFailing ? RETRY_MS : PACE_MS, this::read);
         } else {
             read();
         }
     }
 
-    private Future<Void> fetch(
-            Position from, long deadlineMs, int maxBytes, BiConsumer<Read.Result, ByteBuffer> handler) {
-        return RegistryLag.<Void>retrying(
-                        () -> LogReads.ask(node.logs(), partition, from, new ReadGate(1), deadlineMs, maxBytes)
-                                .map(result -> {
-                                    ByteBuffer batches = LogReads.copyAndRelease(result.records());
-                                    if (!host.isClosed() && accept(from, result)) {
-                                        handler.accept(result, batches);
-                                    }
-                                    return result;
-                                })
-                                .mapEmpty())
-                .onFailure(failure -> LogReads.reportDamage(node.logs(), partition, from, failure));
+    void logFailure(Throwable cause) {
+        boolean isExpected = cause instanceof RetriableException && !(cause instanceof CorruptRecordException);
+        LOG.atLevel(isExpected || host.isClosed() ? Level.DEBUG : Level.WARN)
+                .setCause(cause)
+                .log("{}: a read for a table failed, and is retried", partition.topicPartition());
     }
 
-    /** Handles retention and truncation, and returns true if the result's records can be used. */
-    private boolean accept(Position from, Read.Result result) {
-        boolean isOutOfRange = result.error() == Errors.OFFSET_OUT_OF_RANGE;
-        if (result.diverging() != null
-                || (isOutOfRange && result.highWatermark() >= 0 && from.offset() > result.highWatermark())) {
-            node.rebuild(host);
-            return false;
-        }
-        if (!isOutOfRange || from.offset() >= result.logStartOffset()) {
-            result.error().maybeThrow();
-        }
-        rows.startAt(result.logStartOffset());
-        return !isOutOfRange;
+    private Future<Void> begin() {
+        return host.whileOpen(
+                () -> LogReads.ranges(lane.logs(), host.topic(), List.of(partition.partition())), ranges -> {
+                    Range range = ranges.stream().findFirst().orElseThrow(Errors.LEADER_NOT_AVAILABLE::exception);
+                    rows.begin(range.from(), range.until());
+                    hasBegun = true;
+                });
     }
 
-    private Future<Void> follow(long deadlineMs, int maxBytes) {
+    /** Reads records before the position. It fails if the leader has yet to learn that they are committed. */
+    Future<Selected> readPast(Select call) {
+        return lane.lookups()
+                .select(call)
+                .compose(read -> read.next().offset() > call.from().offset()
+                        ? Future.succeededFuture(read)
+                        : Future.failedFuture(Errors.OFFSET_NOT_AVAILABLE.exception()));
+    }
+
+    private Future<Void> follow(long waitMs, int maxBytes) {
+        long number = reads;
         long sync = syncs;
         long askedMs = SteadyClock.nowMs();
-        return fetch(rows.position(), deadlineMs, maxBytes, (result, batches) -> {
-            long nowMs = SteadyClock.nowMs();
-            long end = result.lastStableOffset();
-            // Only half of the time counts, because a tombstone's time starts with the cleaner's pass.
-            rows.append(aborted(result), batches, end, nowMs - currentAsOfMs >= host.deleteRetentionMs() / 2);
-            isAtEnd = !batches.hasRemaining() || rows.position().offset() >= end;
+        Table table = host.table();
+        long lastRange = table.ranges().last();
+        Select call = new Select(
+                partition,
+                rows.position(),
+                Long.MAX_VALUE,
+                PackedOffsets.NONE,
+                table.ranges().hashes(),
+                table.values(),
+                maxBytes,
+                waitMs,
+                id);
+        return host.whileOpen(() -> lane.lookups().select(call), read -> {
+            if (number != reads) {
+                return;
+            }
+            long end = read.logEnd();
+            rows.append(read, lastRange, currentAsOfMs <= host.expiryMs());
+            isAtEnd = rows.position().offset() >= end;
             if (sync == syncs) {
                 syncEnd = Math.min(syncEnd, end);
             }
@@ -191,7 +237,7 @@ final class PartitionFollower {
                 markMs = askedMs;
             }
             if (rows.position().offset() >= markEnd) {
-                onCaughtUp(nowMs);
+                onCaughtUp(SteadyClock.nowMs());
             }
         });
     }
@@ -208,18 +254,12 @@ final class PartitionFollower {
     }
 
     private Future<Void> audit() {
-        long from = rows.auditOffset();
-        if (from == PartitionRows.NO_AUDIT) {
-            return Future.succeededFuture();
-        }
-        return fetch(
-                Position.at(from),
-                0,
-                rows.isInDoubt() ? CATCH_UP_BYTES : WAITING_BYTES,
-                (result, batches) -> rows.audit(from, aborted(result), batches, result.lastStableOffset()));
-    }
-
-    private static List<Read.AbortedTransaction> aborted(Read.Result result) {
-        return Objects.requireNonNullElse(result.aborted(), List.of());
+        isQueued = false;
+        long[] offsets = rows.nextAudited();
+        return offsets.length == 0
+                ? Future.succeededFuture()
+                : host.whileOpen(
+                        () -> readPast(Select.at(partition, offsets, ValueFilter.NONE, CATCH_UP_BYTES)),
+                        read -> rows.audit(offsets, read));
     }
 }

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
-import io.tailrace.cluster.bus.Read;
-import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.log.LogHistory;
+import io.tailrace.gateway.lookup.LookupCall.Selected;
 import io.tailrace.gateway.session.Position;
-import io.tailrace.gateway.wire.BatchScan;
-import io.tailrace.gateway.wire.View;
-import io.tailrace.protocol.record.RecordBatchView;
-import java.nio.ByteBuffer;
+import io.tailrace.gateway.wire.SelectedRecords;
 import java.util.HashSet;
 import java.util.List;
-import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Set;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /**
  * The versions that one partition contributes to a table, in offset order. It applies the reads of the log, and does no I/O.
@@ -22,56 +20,59 @@ import org.jspecify.annotations.Nullable;
  * at the oldest tombstones, or everywhere if a tombstone may have expired before the table read it.
  */
 final class PartitionRows {
-    static final long NO_AUDIT = -1;
-
-    /** A read is applied only until it has taken this much heap, as compressed batches can expand a thousandfold. */
-    private static final long STEP_BYTES = 2 << 20;
-
-    private static final int MAX_EPOCHS = 32;
+    private static final long NO_AUDIT = -1;
+    private static final int MAX_AUDITED = 4096;
 
     private final int partition;
+    private final Table table;
     private final Rows rows;
-    private final TableMemory memory;
-    private final View kept;
+    private final Backfill keys;
+    private final Backfill prefixes;
+    private final NavigableSet<Version> versions = new TreeSet<>(Version.BY_OFFSET);
 
-    /** The end offset of each recent leader epoch. */
-    private final NavigableMap<Integer, Long> epochEnds = new TreeMap<>();
+    /** The versions that {@link Pruning} allows to forget. */
+    private final NavigableSet<Version> prunable = new TreeSet<>(Version.BY_OFFSET);
+
+    /** From its {@code completeFrom} on, the table knows every key of its ranges that was written or deleted. */
+    private LogHistory history = LogHistory.EMPTY;
 
     private Position position = Position.at(0);
+    private long selectedUpTo;
     private long logStart;
     private long logStartHash;
-
-    /** From this offset on, the table knows every key that was written or deleted. */
-    private long completeFrom;
+    private int tombstones;
 
     /** Before this position, the table may lack a key that a client has, because an unread record has replaced it. */
     private long resumableAt;
 
-    /** Versions below this offset may have been deleted by a tombstone that the table never saw. */
+    /** Versions below this offset may have been deleted by a tombstone that the table never saw. The next audit checks them. */
     private long doubtfulBelow;
 
-    private @Nullable Version oldest;
-    private @Nullable Version newest;
-    private int tombstones;
+    /** The running audit continues at {@code auditFrom}. It checks all versions below {@code auditsAllBelow}, and then tombstones. */
+    private long auditFrom = NO_AUDIT;
 
-    /** The next version of the running audit. */
-    private @Nullable Version audited;
+    private long auditsAllBelow;
+    private int tombstonesPerRead;
 
     /** Versions that the log has lost. They stay until {@link #missingUntil}, as unread records may replace them. */
     private final Set<Version> missing = new HashSet<>();
 
     private long missingUntil;
 
-    /** @param kept selects the records whose values the table keeps */
-    PartitionRows(int partition, Rows rows, TableMemory memory, View kept) {
+    PartitionRows(int partition, Table table) {
         this.partition = partition;
-        this.rows = rows;
-        this.memory = memory;
-        this.kept = kept;
+        this.table = table;
+        this.rows = table.rows();
+        this.keys = new Backfill(this, table, KeyRanges.Kind.KEY);
+        this.prefixes = new Backfill(this, table, KeyRanges.Kind.PREFIX);
     }
 
     Position position() {
         return position;
+    }
+
+    long logStart() {
+        return logStart;
     }
 
     /** Returns a hash of the log start offset, which is 0 for a log that has lost nothing. */
@@ -79,139 +80,153 @@ final class PartitionRows {
         return logStartHash;
     }
 
-    /**
-     * Applies batches that were read at {@link #position}.
-     *
-     * @param logEnd the last stable offset at the time of that read
-     * @param isLate whether the table has been behind for so long that tombstones may have expired
-     */
-    void append(List<Read.AbortedTransaction> aborted, ByteBuffer batches, long logEnd, boolean isLate) {
-        boolean isCompacted = noteHistory(batches);
-        if (isCompacted) {
-            resumableAt = logEnd;
-        }
-        if (isCompacted && isLate && oldest != null) {
-            doubtfulBelow = position.offset();
-            audited = null;
-        }
-        KeyScope scope = kept.filter().keyScope();
-        long limit = memory.usedBytes() + STEP_BYTES;
-        BatchScan scan = new BatchScan(position);
-        try {
-            scan.run(aborted, batches, record -> {
-                if (memory.usedBytes() > limit) {
-                    return false;
-                }
-                if (scope == null || scope.contains(record.key())) {
-                    add(new Version(partition, record, kept.shows(record)));
-                }
-                return true;
-            });
-        } finally {
-            position = scan.position();
-        }
-        removeMissing();
+    /** Returns the last range that all reads from the position on select. */
+    long selectedUpTo() {
+        return selectedUpTo;
     }
 
-    /** Notes the epochs of the batches, and returns true if compaction has removed records among them. */
-    private boolean noteHistory(ByteBuffer batches) {
-        long expected = position.offset();
-        for (RecordBatchView batch = new RecordBatchView().over(batches); batch.next(); ) {
-            if (batch.recordCount() < batch.nextOffset() - batch.baseOffset()) {
-                completeFrom = Math.max(completeFrom, batch.nextOffset());
-            } else if (batch.baseOffset() > expected) {
-                completeFrom = Math.max(completeFrom, batch.baseOffset());
-            }
-            expected = batch.nextOffset();
-            epochEnds.put(batch.partitionLeaderEpoch(), expected);
-            if (epochEnds.size() > MAX_EPOCHS) {
-                epochEnds.pollFirstEntry();
+    Backfill backfill(KeyRanges.Kind kind) {
+        return kind == KeyRanges.Kind.KEY ? keys : prefixes;
+    }
+
+    boolean hasLoaded(KeyRanges.KeyRange range) {
+        return range.number <= backfill(range.kind()).loadedUpTo();
+    }
+
+    /** Returns true if readers get a range that this partition has not loaded. */
+    boolean isOverdue() {
+        return keys.isOverdue() || prefixes.isOverdue();
+    }
+
+    /** Returns true if the position must advance before a load or an audit can end. */
+    boolean awaitsRead() {
+        return keys.awaitsRead() || prefixes.awaitsRead() || !missing.isEmpty();
+    }
+
+    /** Sets the first position. It is before the last record, whose read tells the leader epoch. */
+    void begin(long start, long end) {
+        position = Position.at(Math.max(start, end - 1));
+    }
+
+    /**
+     * Applies a read at {@link #position}.
+     *
+     * @param lastRange the last range that existed when the read began
+     * @param isLate whether the table has been behind for so long that tombstones may have expired
+     */
+    void append(Selected read, long lastRange, boolean isLate) {
+        if (read.history().completeFrom() > position.offset()) {
+            resumableAt = read.logEnd();
+            if (isLate) {
+                doubt();
             }
         }
-        return completeFrom > position.offset();
+        history = history.merge(read.history());
+        add(read, key -> table.ranges().covers(key, any -> true));
+        position = read.next();
+        selectedUpTo = lastRange;
+        startAt(read.logStart());
+        removeMissing();
+        prune();
+    }
+
+    /** Takes what a {@link Backfill} has learned about the log. */
+    void notePast(LogHistory past, boolean isLate) {
+        history = history.merge(past);
+        if (isLate && history.completeFrom() > 0) {
+            doubt();
+        }
+    }
+
+    private void doubt() {
+        if (!versions.isEmpty()) {
+            doubtfulBelow = position.offset();
+        }
     }
 
     /** Removes the versions that retention has deleted. */
-    void startAt(long offset) {
-        if (offset <= logStart) {
-            return;
+    private void startAt(long offset) {
+        if (offset > logStart) {
+            logStart = offset;
+            logStartHash = TableToken.hash(partition, offset);
+            while (!versions.isEmpty() && versions.first().offset < logStart) {
+                remove(versions.first());
+            }
         }
-        logStart = offset;
-        logStartHash = TableToken.hash(partition, offset);
-        while (oldest != null && oldest.offset < logStart) {
-            remove(oldest);
-        }
-        if (position.offset() < logStart) {
-            position = Position.at(logStart);
-        }
-        removeMissing();
     }
 
     /** Returns true if the position is part of this log's history, and the table knows all changes since. */
     boolean knowsChangesSince(Position since) {
-        return since.offset() >= completeFrom
+        return since.offset() >= history.completeFrom()
                 && since.offset() <= position.offset()
-                && (since.offset() == logStart || since.offset() <= epochEnds.getOrDefault(since.leaderEpoch(), -1L));
+                && (since.offset() == logStart || history.contains(since));
     }
 
     /** Returns true while the table may have a row that was deleted. */
     boolean isInDoubt() {
-        return doubtfulBelow > 0;
+        return doubtfulBelow > 0 || auditsAllBelow > 0;
+    }
+
+    boolean isAuditing() {
+        return auditFrom != NO_AUDIT;
     }
 
     void startAudit() {
-        if (audited == null && missing.isEmpty() && (tombstones > 0 || isInDoubt())) {
-            audited = oldest;
-            skipToSuspect();
-        }
-    }
-
-    /** Returns the offset that the audit reads next, or {@link #NO_AUDIT}. */
-    long auditOffset() {
-        return audited == null ? NO_AUDIT : audited.offset;
-    }
-
-    /**
-     * Compares the versions with batches that were read at {@link #auditOffset}.
-     *
-     * @param logEnd the last stable offset at the time of that read
-     */
-    void audit(long from, List<Read.AbortedTransaction> aborted, ByteBuffer batches, long logEnd) {
-
-        BatchScan scan = new BatchScan(Position.at(from));
-        scan.run(aborted, batches, record -> {
-            markMissingBelow(record.offset());
-            if (audited != null && audited.offset == record.offset()) {
-                // Tombstones expire in offset order, so those after one that is still there need no check.
-                audited = audited.isTombstone && audited.offset >= doubtfulBelow ? null : audited.next;
-            }
-            return audited != null;
-        });
-        markMissingBelow(scan.position().offset());
-        missingUntil = logEnd;
-
-        skipToSuspect();
-    }
-
-    private void markMissingBelow(long offset) {
-        for (; audited != null && audited.offset < offset; audited = audited.next) {
-            missing.add(audited);
-        }
-    }
-
-    private void skipToSuspect() {
-        while (audited != null && !audited.isTombstone && audited.offset >= doubtfulBelow) {
-            audited = audited.next;
-        }
-        removeMissing();
-        if (audited == null) {
+        if (!isAuditing() && missing.isEmpty() && (tombstones > 0 || isInDoubt())) {
+            auditFrom = 0;
+            auditsAllBelow = doubtfulBelow;
             doubtfulBelow = 0;
+            tombstonesPerRead = 1;
         }
     }
 
-    /** Returns true if the versions are exactly those of the log up to the position. */
+    /** Returns the offsets that the running audit reads next. If there are none, it ends. */
+    long[] nextAudited() {
+        LongStream.Builder offsets = LongStream.builder();
+        int count = 0;
+        for (Version version : versions.tailSet(new Version(auditFrom))) {
+            boolean isDoubtful = version.offset < auditsAllBelow;
+            if (count >= (isDoubtful ? MAX_AUDITED : tombstonesPerRead)) {
+                break;
+            }
+            if (isDoubtful || version.isTombstone) {
+                offsets.add(version.offset);
+                count++;
+            }
+        }
+        if (count == 0) {
+            endAudit();
+        }
+        return offsets.build().toArray();
+    }
+
+    /** Compares the versions with a read of {@link #nextAudited}. */
+    void audit(long[] offsets, Selected read) {
+        NavigableSet<Long> present = new TreeSet<>();
+        SelectedRecords.forEach(read.records(), (record, isValueOmitted) -> present.add(record.offset()));
+        for (long offset : offsets) {
+            if (offset < read.next().offset() && !present.contains(offset)) {
+                missing.addAll(versions.subSet(new Version(offset), new Version(offset + 1)));
+            }
+        }
+        missingUntil = Math.max(missingUntil, read.logEnd());
+        removeMissing();
+        auditFrom = Math.min(read.next().offset(), offsets[offsets.length - 1] + 1);
+        tombstonesPerRead = Math.min(MAX_AUDITED, 4 * tombstonesPerRead);
+        // Tombstones expire in offset order, so those after one that is still there need no check.
+        if (present.ceiling(auditsAllBelow) != null) {
+            endAudit();
+        }
+    }
+
+    private void endAudit() {
+        auditFrom = NO_AUDIT;
+        auditsAllBelow = 0;
+    }
+
+    /** Returns true if the versions that readers get are exactly those of the log up to the position. */
     boolean isExact() {
-        return !isInDoubt() && missing.isEmpty() && position.offset() >= resumableAt;
+        return !isInDoubt() && missing.isEmpty() && position.offset() >= resumableAt && !isOverdue();
     }
 
     private void removeMissing() {
@@ -220,55 +235,65 @@ final class PartitionRows {
         }
     }
 
+    /** Adds the records of the wanted keys, unless the table has newer ones. */
+    void add(Selected read, Predicate<byte[]> isWanted) {
+        SelectedRecords.forEach(read.records(), (record, isValueOmitted) -> {
+            Version version = new Version(partition, record, isValueOmitted);
+            Version known = version.offset < position.offset() ? rows.get(version.key, partition) : null;
+            if (version.offset >= logStart
+                    && (known == null || known.offset < version.offset)
+                    && isWanted.test(version.key)) {
+                add(version);
+            }
+        });
+    }
+
     private void add(Version version) {
-        version.previous = newest;
-        if (newest == null) {
-            oldest = version;
-        } else {
-            newest.next = version;
-        }
-        newest = version;
+        versions.add(version);
         tombstones += version.isTombstone ? 1 : 0;
+        if (table.pruning().onAdded(version)) {
+            prunable.add(version);
+        }
         Version replaced = rows.replace(version.key, partition, version);
         if (replaced != null) {
             unlink(replaced);
         }
     }
 
+    /** Forgets old versions that fail the filter. Each must stay while a load could still add an older one of its key. */
+    void prune() {
+        long below = Math.min(keys.lowestPending(), prefixes.lowestPending());
+        while (!prunable.isEmpty()
+                && prunable.first().offset < below
+                && table.pruning().tryPrune(prunable.size())) {
+            remove(prunable.first());
+        }
+    }
+
     private void remove(Version version) {
-        completeFrom = Math.max(completeFrom, version.offset + 1);
+        history = history.incompleteBelow(version.offset + 1);
+        drop(version);
+    }
+
+    /** Removes a version without a trace, which is right if no range contains its key. */
+    void drop(Version version) {
         rows.replace(version.key, partition, null);
         unlink(version);
     }
 
     private void unlink(Version version) {
-        if (version.previous == null) {
-            oldest = version.next;
-        } else {
-            version.previous.next = version.next;
-        }
-        if (version.next == null) {
-            newest = version.previous;
-        } else {
-            version.next.previous = version.previous;
-        }
-        if (version.equals(audited)) {
-            audited = version.next;
-        }
+        versions.remove(version);
+        prunable.remove(version);
         if (!missing.isEmpty()) {
             missing.remove(version);
         }
         tombstones -= version.isTombstone ? 1 : 0;
-        // A dead version in the old generation would keep its young neighbours alive.
-        version.previous = null;
-        version.next = null;
     }
 
     /** Frees the versions at once, although a read in flight still refers to this object. */
     void clear() {
-        oldest = null;
-        newest = null;
-        audited = null;
+        versions.clear();
+        prunable.clear();
         missing.clear();
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.wire.KeyIndex;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,11 @@ final class RowKeys {
                         .position(1)
                         .put(key.duplicate())
                         .array();
+    }
+
+    static boolean contains(KeyIndex.Entry range, byte[] stored) {
+        ByteBuffer key = ByteBuffer.wrap(stored);
+        return range.isWhole() ? range.text().equals(key) : KeyScope.begins(key, range.text());
     }
 
     static @Nullable ByteBuffer original(byte[] stored) {

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.wire.KeyIndex;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -36,6 +39,29 @@ final class Rows {
 
     Collection<Version> from(byte[] key, boolean inclusive) {
         return current.tailMap(key, inclusive).values();
+    }
+
+    @Nullable
+    Version get(byte[] key, int partition) {
+        Version version = current.get(key);
+        while (version != null && version.partition != partition) {
+            version = version.hidden;
+        }
+        return version;
+    }
+
+    /** Returns the versions of a key or prefix, including the hidden ones. */
+    List<Version> within(KeyIndex.Entry range) {
+        List<Version> versions = new ArrayList<>();
+        for (Version first : from(range.text().array(), true)) {
+            if (!RowKeys.contains(range, first.key)) {
+                break;
+            }
+            for (Version version = first; version != null; version = version.hidden) {
+                versions.add(version);
+            }
+        }
+        return versions;
     }
 
     /** Sets or removes the version of a key in one partition, and returns the one that was there. */

@@ -2,7 +2,6 @@
 package io.tailrace.gateway.table;
 
 import io.tailrace.gateway.session.Credit;
-import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.wire.KeyIndex;
 import io.tailrace.gateway.wire.RowsWriter;
 import io.tailrace.gateway.wire.View;
@@ -41,13 +40,8 @@ final class Selection {
         this.view = view;
         this.viewHash = viewHash;
         this.changes = new Changes(memory);
-        for (KeyIndex.Entry range : KeyIndex.entries(view.filter())) {
-            byte[] start = RowKeys.of(range.text());
-            ranges.put(start, new KeyIndex.Entry(ByteBuffer.wrap(start), range.isWhole()));
-        }
-        if (!view.filter().restrictsKey()) {
-            ranges.put(new byte[0], new KeyIndex.Entry(ByteBuffer.allocate(0), false));
-        }
+        KeyRanges.entries(view.filter())
+                .forEach(range -> ranges.put(range.text().array(), range));
     }
 
     Collection<KeyIndex.Entry> ranges() {
@@ -111,7 +105,7 @@ final class Selection {
                     ? table.rows().from(range.getKey(), true)
                     : table.rows().from(after, false);
             for (Version version : rest) {
-                if (!contains(range.getValue(), ByteBuffer.wrap(version.key))) {
+                if (!RowKeys.contains(range.getValue(), version.key)) {
                     break;
                 }
                 if (after != null && (out.isFull() || examined++ == MAX_KEYS_PER_PAGE)) {
@@ -124,10 +118,6 @@ final class Selection {
             }
         }
         return Cursor.Round.finished(id, from.since(), table.isPartial());
-    }
-
-    private static boolean contains(KeyIndex.Entry range, ByteBuffer key) {
-        return range.isWhole() ? range.text().equals(key) : KeyScope.begins(key, range.text());
     }
 
     private static boolean isWrittenSince(TableToken token, Version current) {

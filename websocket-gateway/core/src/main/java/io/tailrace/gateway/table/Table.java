@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.lookup.ValueFilter;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.KeyIndex;
@@ -11,39 +12,47 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a topic and the selections of its readers. It does no I/O; {@link TableHost} feeds it. */
+/** The rows of some {@link KeyRanges} of a topic, and the selections of their readers. It does no I/O; {@link TableHost} feeds it. */
 final class Table {
     /**
      * Identifies a table on its node.
      *
-     * @param kept the records whose values the table keeps: all, unless these exceed the memory for tables
+     * @param kept the records whose values the table keeps
+     * @param isByKey true for the table that readers of different keys and prefixes share
      */
-    record Source(Uuid topicId, Partitions partitions, View kept) {}
+    record Source(Uuid topicId, Partitions partitions, View kept, boolean isByKey) {}
 
     /** The state of a partition, including its waiting read. */
     private static final int PARTITION_BYTES = 4096;
 
-    /** Each filtered table reads its whole topic, so it is charged a part of the memory that limits their number. */
+    /** Each filtered table has the leaders scan its topic, so it is charged a part of the memory that limits their number. */
     private static final int MAX_FILTERED_TABLES = 128;
 
     private final Source source;
     private final TableMemory memory;
     private final Rows rows;
+    private final KeyRanges ranges;
+    private final ValueFilter values;
+    private final Pruning pruning;
     private final Map<Integer, PartitionRows> partitions = new TreeMap<>();
     private final Map<View, Selection> selections = new HashMap<>();
     private final KeyIndex<Set<Selection>> selectionsByKey = new KeyIndex<>();
     private final Set<Selection> changed = new LinkedHashSet<>();
     private boolean isPartial;
 
-    Table(Source source, TableMemory memory) {
+    Table(Source source, TableMemory memory, Pruning pruning) {
         this.source = source;
         this.memory = memory;
         this.rows = new Rows(memory, this::onChange);
+        this.ranges = new KeyRanges(rows);
+        this.values = ValueFilter.of(source.kept);
+        this.pruning = pruning;
         rows.charge(source.kept.filter().isAll() ? 0 : memory.maxRowBytes / MAX_FILTERED_TABLES);
     }
 
@@ -51,8 +60,31 @@ final class Table {
         return rows;
     }
 
+    KeyRanges ranges() {
+        return ranges;
+    }
+
+    ValueFilter values() {
+        return values;
+    }
+
+    Pruning pruning() {
+        return pruning;
+    }
+
+    /** Frees the ranges that have had no reader since this time, and the rows that only they contain. */
+    void dropUnused(long sinceMs) {
+        for (KeyRanges.KeyRange range = ranges.pollUnused(sinceMs); range != null; range = ranges.pollUnused(sinceMs)) {
+            for (Version version : rows.within(range.entry)) {
+                if (!ranges.covers(version.key, any -> true)) {
+                    Objects.requireNonNull(partitions.get(version.partition)).drop(version);
+                }
+            }
+        }
+    }
+
     PartitionRows addPartition(int partition) {
-        PartitionRows added = new PartitionRows(partition, rows, memory, source.kept);
+        PartitionRows added = new PartitionRows(partition, this);
         partitions.put(partition, added);
         rows.charge(PARTITION_BYTES);
         return added;

@@ -3,42 +3,72 @@ package io.tailrace.gateway.table;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.lookup.Turns;
 import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one {@link Table} up to date, and admits its readers. Belongs to the thread of {@link Tables}.
+ * Keeps one {@link Table} up to date, and admits its readers. Belongs to its {@link TableLane}.
  *
- * <p>A new reader waits for a <i>sync</i>: the table looks up the ends of its partitions, and reads up to them. So the reader
- * gets every record that was written before it came. Readers that come during a sync share the next one.
+ * <p>A new reader waits for a <i>sync</i>: the table adds the reader's keys to its reads, and reads up to the ends of its partitions.
+ * The reader then waits until the past of its keys is loaded. So it gets every record that was written before it came.
+ * Readers that come during a sync share the next one.
  */
 final class TableHost {
-    private final Tables node;
+    /** The pause after the start of a sync, because each costs two requests for every partition. */
+    private static final long SYNC_INTERVAL_MS = 20;
+
+    private static final int MAX_SEARCHES = 16;
+
+    /** What a table would lose by giving up memory, least first. */
+    enum Need {
+        UNUSED,
+        LOADING,
+        SERVING
+    }
+
+    /** @param bytes the heap of the table, or its growth while it is loading */
+    record Usage(TableHost host, Need need, long bytes) {}
+
+    private final TableLane lane;
     private final Table.Source source;
     private final Table table;
+    private final Turns keySearches;
+    private final Turns prefixSearches;
     private final Map<Integer, PartitionFollower> followers = new TreeMap<>();
     private final Set<TableReader> arrived = new LinkedHashSet<>();
     private final Set<TableReader> syncing = new LinkedHashSet<>();
+    private final Set<TableReader> loading = new LinkedHashSet<>();
+    private Map<KeyRanges.Kind, Long> settledUpTo = Map.of();
+    private volatile Usage usage = new Usage(this, Need.LOADING, 0);
     private TopicImage topic;
     private long deleteRetentionMs;
-    private long syncs;
-    private long usedMs = SteadyClock.nowMs();
-    private boolean isLoaded;
+    private long servedBytes;
+    private boolean isPausing;
     private boolean isClosed;
 
-    TableHost(Tables node, Table.Source source, TopicImage topic, TableMemory memory) {
-        this.node = node;
+    TableHost(TableLane lane, Table.Source source, TopicImage topic, Table table) {
+        this.lane = lane;
         this.source = source;
         this.topic = topic;
-        this.table = new Table(source, memory);
+        this.table = table;
+        this.keySearches = lane.newTurns(MAX_SEARCHES);
+        this.prefixSearches = lane.newTurns(MAX_SEARCHES);
+    }
+
+    TableLane lane() {
+        return lane;
     }
 
     Table.Source source() {
@@ -49,33 +79,61 @@ final class TableHost {
         return table;
     }
 
-    String topicName() {
-        return topic.name();
+    TopicImage topic() {
+        return topic;
     }
 
-    long deleteRetentionMs() {
-        return deleteRetentionMs;
+    Turns searches(KeyRanges.Kind kind) {
+        return kind == KeyRanges.Kind.KEY ? keySearches : prefixSearches;
+    }
+
+    /**
+     * Returns the time before which a record must have been read for its tombstone to have expired since. Only half of the
+     * retention counts, because a tombstone's time starts with the cleaner's pass.
+     */
+    long expiryMs() {
+        return SteadyClock.nowMs() - deleteRetentionMs / 2;
     }
 
     long heapBytes() {
         return table.rows().heapBytes();
     }
 
-    boolean isLoaded() {
-        return isLoaded;
-    }
-
     boolean isClosed() {
-        return isClosed || node.isClosed();
+        return isClosed || lane.isClosed();
     }
 
-    boolean isIdle() {
-        return arrived.isEmpty() && syncing.isEmpty() && table.selections().isEmpty();
+    /** Returns true if the table has neither keys nor readers. */
+    boolean isEmpty() {
+        return arrived.isEmpty() && table.ranges().isEmpty();
     }
 
-    /** Returns the time at which a reader last left. */
-    long usedMs() {
-        return usedMs;
+    /** Returns the result of the last {@link #updateUsage}. Any thread may call it. */
+    Usage usage() {
+        return usage;
+    }
+
+    Usage updateUsage() {
+        boolean isLoading = table.ranges().isEmpty() || table.ranges().hasUnserved();
+        servedBytes = isLoading ? Math.min(servedBytes, heapBytes()) : heapBytes();
+        Need need = isEmpty() || table.ranges().hasUnused() ? Need.UNUSED : isLoading ? Need.LOADING : Need.SERVING;
+        usage = new Usage(this, need, heapBytes() - (need == Need.LOADING ? servedBytes : 0));
+        return usage;
+    }
+
+    /** Sends a request and applies its response, each unless the table has been closed. */
+    <T> Future<Void> whileOpen(Supplier<Future<T>> request, Consumer<T> apply) {
+        return isClosed()
+                ? Future.succeededFuture()
+                : request.get().compose(response -> {
+                    if (!isClosed()) {
+                        apply.accept(response);
+                        if (table.pruning().hasFailed()) {
+                            lane.rebuild(this);
+                        }
+                    }
+                    return Future.succeededFuture();
+                });
     }
 
     /** Applies the topic's current settings, and follows its new partitions. */
@@ -85,22 +143,25 @@ final class TableHost {
         for (int partition : source.partitions().among(topic.partitions().size())) {
             if (!isClosed && !followers.containsKey(partition)) {
                 PartitionFollower follower = new PartitionFollower(
-                        node, this, PartitionKey.of(topic, partition), table.addPartition(partition));
+                        lane, this, PartitionKey.of(topic, partition), table.addPartition(partition));
                 followers.put(partition, follower);
-                node.execute(follower::read);
+                lane.execute(follower::read);
             }
         }
     }
 
     void add(TableReader reader) {
+        if (arrived.isEmpty()) {
+            lane.execute(this::onProgress);
+        }
         arrived.add(reader);
-        onProgress();
     }
 
     void remove(TableReader reader, @Nullable Selection selection) {
-        usedMs = SteadyClock.nowMs();
+        table.ranges().release(reader.ranges, SteadyClock.nowMs());
         arrived.remove(reader);
         syncing.remove(reader);
+        loading.remove(reader);
         if (selection != null && selection.readers.remove(reader) && selection.readers.isEmpty()) {
             table.remove(selection);
         }
@@ -108,9 +169,13 @@ final class TableHost {
 
     void tick(long nowMs) {
         followers.values().forEach(follower -> follower.tick(nowMs));
-        table.setPartial(followers.values().stream().anyMatch(PartitionFollower::isPartial));
+        updatePartial();
         trimChanges();
         onProgress();
+    }
+
+    private void updatePartial() {
+        table.setPartial(followers.values().stream().anyMatch(PartitionFollower::isPartial));
     }
 
     /** Frees the changes that all readers have. */
@@ -127,45 +192,73 @@ final class TableHost {
 
     /** Serves the readers after the rows or the state of a partition may have changed. */
     void onProgress() {
-        node.enforceLimits();
-        if (isClosed) {
+        updateUsage();
+        lane.enforceLimits();
+        if (isClosed()) {
             return;
         }
-        table.takeChanged().forEach(selection -> selection.readers.forEach(TableReader::wake));
         if (!syncing.isEmpty() && followers.values().stream().allMatch(PartitionFollower::isSynced)) {
-            isLoaded = true;
-            syncing.forEach(reader -> reader.admit(table));
+            loading.addAll(syncing);
             syncing.clear();
+            settledUpTo = Map.of();
         }
-        if (syncing.isEmpty() && !arrived.isEmpty()) {
+        if (!loading.isEmpty()) {
+            admitLoaded();
+        }
+        table.takeChanged().forEach(selection -> selection.readers.forEach(TableReader::wake));
+        if (syncing.isEmpty() && !arrived.isEmpty() && !isPausing) {
             beginSync();
         }
     }
 
+    private void admitLoaded() {
+        long nowMs = SteadyClock.nowMs();
+        Map<KeyRanges.Kind, Long> settled = new EnumMap<>(KeyRanges.Kind.class);
+        for (KeyRanges.Kind kind : KeyRanges.Kind.values()) {
+            followers.values().forEach(follower -> settled.merge(kind, follower.settledUpTo(kind, nowMs), Math::min));
+        }
+        if (!settled.equals(settledUpTo)) {
+            settledUpTo = settled;
+            for (TableReader reader : List.copyOf(loading)) {
+                if (reader.ranges.stream().allMatch(range -> range.number <= settled.getOrDefault(range.kind(), 0L))) {
+                    loading.remove(reader);
+                    reader.admit(table);
+                }
+            }
+            updatePartial();
+        }
+    }
+
     private void beginSync() {
-        long sync = ++syncs;
+        isPausing = true;
+        lane.after(SYNC_INTERVAL_MS, () -> {
+            isPausing = false;
+            onProgress();
+        });
+        arrived.forEach(reader -> reader.ranges = table.ranges().acquire(reader.view.filter()));
         syncing.addAll(arrived);
         arrived.clear();
         followers.values().forEach(PartitionFollower::beginSync);
-        // A partition that is missing here learns its end from its next read.
-        LogReads.ranges(node.logs(), topic, List.copyOf(followers.keySet()))
-                .onSuccess(ranges -> node.execute(() -> {
-                    if (sync == syncs && !isClosed) {
-                        ranges.forEach(range -> Objects.requireNonNull(followers.get(range.partition()))
-                                .syncTo(range));
-                        onProgress();
-                    }
-                }));
+    }
+
+    /** Returns the readers that have not been admitted. */
+    List<TableReader> waitingReaders() {
+        return Stream.of(loading, syncing, arrived).flatMap(Set::stream).toList();
+    }
+
+    List<TableReader> readers() {
+        List<TableReader> readers = new ArrayList<>(waitingReaders());
+        table.selections().forEach(selection -> readers.addAll(selection.readers));
+        return readers;
     }
 
     /** Frees the table, and returns its readers. */
     List<TableReader> close() {
         isClosed = true;
-        List<TableReader> readers = new ArrayList<>(syncing);
-        readers.addAll(arrived);
+        List<TableReader> readers = readers();
+        loading.clear();
         syncing.clear();
         arrived.clear();
-        table.selections().forEach(selection -> readers.addAll(selection.readers));
         table.clear();
         return readers;
     }

@@ -8,6 +8,7 @@ import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.wire.RowsWriter;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.Future;
+import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One client's access to a table. The client asks for one page at a time, so nothing is queued for it. Any thread may call
- * the public methods; the state belongs to the thread of {@link Tables}.
+ * the public methods; the state belongs to its {@link TableLane}.
  */
 public final class TableReader {
     private static final Logger LOG = LoggerFactory.getLogger(TableReader.class);
@@ -49,7 +50,10 @@ public final class TableReader {
     final Partitions partitions;
     final View view;
 
-    private final Tables node;
+    /** The ranges that this reader keeps in its table. */
+    List<KeyRanges.KeyRange> ranges = List.of();
+
+    private final TableLane lane;
     private final Listener listener;
     private @Nullable TableHost host;
     private @Nullable Selection selection;
@@ -57,9 +61,10 @@ public final class TableReader {
     private long lastUnneeded = Long.MAX_VALUE;
     private boolean isScheduled;
     private boolean isFailing;
+    private boolean isClosed;
 
-    TableReader(Tables node, Uuid topicId, Partitions partitions, View view, Listener listener) {
-        this.node = node;
+    TableReader(TableLane lane, Uuid topicId, Partitions partitions, View view, Listener listener) {
+        this.lane = lane;
         this.topicId = topicId;
         this.partitions = partitions;
         this.view = view;
@@ -68,7 +73,7 @@ public final class TableReader {
 
     /** Asks for the next page, which comes as soon as there is one. A caller that discards it may ask again. */
     public void request(Bookmark after, Credit.Grant limit) {
-        node.execute(() -> {
+        lane.execute(() -> {
             request = new Request(after.cursor, limit);
             if (!isScheduled) {
                 serve();
@@ -77,21 +82,31 @@ public final class TableReader {
     }
 
     public void close() {
-        node.execute(() -> {
-            if (host != null) {
-                host.remove(this, selection);
+        lane.execute(() -> {
+            if (!isClosed) {
+                isClosed = true;
+                leave();
+                lane.onClosed(this);
             }
-            moveTo(null);
         });
     }
 
+    void leave() {
+        if (host != null) {
+            host.remove(this, selection);
+        }
+        moveTo(null);
+    }
+
     void moveTo(@Nullable TableHost next) {
+        ranges = List.of();
         host = next;
         selection = null;
         lastUnneeded = Long.MAX_VALUE;
     }
 
     void admit(Table table) {
+        table.ranges().serve(ranges);
         selection = table.select(view);
         selection.readers.add(this);
         wake();
@@ -110,7 +125,7 @@ public final class TableReader {
     void wake() {
         if (request != null && !isScheduled) {
             isScheduled = true;
-            node.execute(this::serve);
+            lane.execute(this::serve);
         }
     }
 
@@ -127,7 +142,7 @@ public final class TableReader {
                             result.cause());
                 }
                 reportPartial();
-                node.after(RETRY_MS, this::serve);
+                lane.after(RETRY_MS, this::serve);
             }
             isFailing = result.failed();
         });
@@ -140,7 +155,7 @@ public final class TableReader {
             } else if (request != null) {
                 lastUnneeded = selection.lastUnneeded(request.cursor);
                 if (!selection.isCurrent(request.cursor)) {
-                    deliver(node.pages().get(selection, request.cursor, request.limit));
+                    deliver(lane.pages().get(selection, request.cursor, request.limit));
                 }
             }
             return Future.succeededFuture();

@@ -6,6 +6,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
 import java.util.Objects;
 import org.apache.kafka.common.record.internal.DefaultRecord;
 import org.apache.kafka.common.record.internal.Record;
@@ -15,8 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The last record of a key in one partition. */
 final class Version {
-    /** This object, the headers of its two arrays, and its entry in the map of keys. */
-    private static final int OVERHEAD_BYTES = 144;
+    static final Comparator<Version> BY_OFFSET = Comparator.comparingLong(it -> it.offset);
+
+    /** This object, the headers of its two arrays, and its entries in the orders of keys and of offsets. */
+    private static final int OVERHEAD_BYTES = 176;
 
     /** All versions of a key share one array with the map of keys; see {@link RowKeys}. */
     byte[] key;
@@ -33,25 +36,32 @@ final class Version {
     @Nullable
     Version hidden;
 
-    /** The neighbours in the partition's offset order. */
-    @Nullable
-    Version previous;
-
-    @Nullable
-    Version next;
-
     /** The selection that last tested this version, so that its readers share the result. */
     private long testedBy = -1;
 
     private boolean matched;
 
-    Version(int partition, Record record, boolean keepsValue) {
+    Version(int partition, Record record, boolean isValueOmitted) {
         this.key = RowKeys.of(record.key());
         this.partition = partition;
         this.offset = record.offset();
         this.timestampMs = record.timestamp();
-        this.isTombstone = !record.hasValue();
-        this.stored = keepsValue && !isTombstone ? copy(record) : null;
+        this.isTombstone = !record.hasValue() && !isValueOmitted;
+        this.stored = record.hasValue() ? copy(record) : null;
+    }
+
+    /** Creates a bound for searches {@link #BY_OFFSET}. */
+    Version(long offset) {
+        this.key = new byte[0];
+        this.partition = -1;
+        this.offset = offset;
+        this.timestampMs = 0;
+        this.isTombstone = false;
+        this.stored = null;
+    }
+
+    boolean hasValue() {
+        return stored != null;
     }
 
     private static byte[] copy(Record record) {

@@ -64,7 +64,7 @@ public final class View {
     }
 
     @Nullable
-    TopicSchemas schemas() {
+    public TopicSchemas schemas() {
         return schemas;
     }
 

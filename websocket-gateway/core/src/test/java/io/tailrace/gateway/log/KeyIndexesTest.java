@@ -144,7 +144,8 @@ final class KeyIndexesTest {
     @Test
     void lookUpsDoNotWaitForAnIndexThatTheDiskCannotTake() {
         appendBatches("k", 40);
-        KeyIndexes indexes = new KeyIndexes(vertx, log, log, new RealDisk(), dir, Long.MAX_VALUE / 2);
+        KeyIndexes indexes =
+                new KeyIndexes(vertx, log, log, new KeyIndexes.Settings(1, new RealDisk(), dir, Long.MAX_VALUE / 2, 2));
         assertThat(indexes.diskProblem(PARTITION.topicId())).isEmpty();
         assertThat(indexes.find(PARTITION, newest("k7"), 60_000).await()).isEmpty();
         int readsBefore = log.reads.get();
@@ -164,7 +165,7 @@ final class KeyIndexesTest {
     void anUnusableDirectoryIsReportedAsADiskError() throws IOException {
         appendBatches("k", 40);
         Path file = Files.createFile(dir.resolve("a-file"));
-        KeyIndexes indexes = new KeyIndexes(vertx, log, log, new RealDisk(), file, 0);
+        KeyIndexes indexes = new KeyIndexes(vertx, log, log, new KeyIndexes.Settings(1, new RealDisk(), file, 0, 2));
 
         assertThat(indexes.find(PARTITION, newest("k7"), 60_000).await()).isEmpty();
         assertThat(indexes.diskProblem(PARTITION.topicId()).orElseThrow()).contains("disk error");
@@ -194,7 +195,7 @@ final class KeyIndexesTest {
     }
 
     private KeyIndexes open() {
-        return new KeyIndexes(vertx, log, log, new RealDisk(), dir, 0);
+        return new KeyIndexes(vertx, log, log, new KeyIndexes.Settings(1, new RealDisk(), dir, 0, 2));
     }
 
     /** One partition with batches of equal length, which answers reads as a leader does. */

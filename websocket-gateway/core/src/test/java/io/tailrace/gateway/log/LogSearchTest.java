@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.lookup.LogSearch;
 import io.tailrace.gateway.search.SearchPlan;
 import io.tailrace.gateway.search.SearchRequest;
 import io.tailrace.gateway.search.SearchScan;

@@ -4,6 +4,15 @@ package io.tailrace.gateway.table;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.log.LogHistory;
+import io.tailrace.gateway.lookup.KeyHashes;
+import io.tailrace.gateway.lookup.LookupCall;
+import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.Latest;
+import io.tailrace.gateway.lookup.LookupCall.Select;
+import io.tailrace.gateway.lookup.LookupCall.Selected;
+import io.tailrace.gateway.lookup.PackedOffsets;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
@@ -11,17 +20,21 @@ import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.json.JsonObject;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -31,17 +44,13 @@ import org.junit.jupiter.api.Test;
 /** Compares the rows of clients with a model of the log, which is compacted and deleted while they read. */
 final class TableModelTest {
     private static final int SEEDS = Integer.getInteger("tailrace.table.seeds", 150);
-    private static final int EXPIRY_DURING_RESUME = 303;
-    private static final int EXPIRY_BEYOND_DOUBT = 6844;
     private static final int PARTITIONS = 3;
     private static final String OPEN = "\"json\":{\"open\":true}";
 
     @Test
     void clientsEndWithTheRowsOfTheLog() {
         int resumes = 0;
-        for (int seed : IntStream.concat(
-                        IntStream.of(EXPIRY_DURING_RESUME, EXPIRY_BEYOND_DOUBT), IntStream.range(0, SEEDS))
-                .toArray()) {
+        for (int seed = 0; seed < SEEDS; seed++) {
             World world = new World(seed);
             for (int step = 0; step < 300; step++) {
                 world.step();
@@ -105,11 +114,10 @@ final class TableModelTest {
         private final List<Stored> log = new ArrayList<>();
         private final long[] starts = new long[PARTITIONS];
         private final long[] ends = new long[PARTITIONS];
-        private final List<Client> clients = List.of(
-                new Client("{}", null),
-                new Client("{" + OPEN + "}", null),
-                new Client("{" + OPEN + "}", null),
-                new Client("{" + OPEN + "}", KeyScope.of(List.of("a1", "c2"), List.of("b"))));
+        private final Map<Backfill, LookupCall> inFlight = new HashMap<>();
+        private final Map<Integer, Runnable> reading = new HashMap<>();
+        private final View kept;
+        private final List<Client> clients;
         private Table table;
         private List<PartitionRows> partitions;
         private long clockMs;
@@ -118,25 +126,48 @@ final class TableModelTest {
         World(int seed) {
             this.seed = seed;
             this.random = new Random(seed);
-            this.memory = new TableMemory(seed % 4 == 3 ? 20_000 : 1 << 24);
-            load();
+            this.memory = new TableMemory(seed % 4 == 3 ? 20_000 : 1 << 24, 1);
+            String open = "{" + OPEN + "}";
+            KeyScope some = KeyScope.of(List.of("a1", "c2"), List.of("b"));
+            this.clients = switch (seed % 3) {
+                case 0 -> List.of(new Client("{}", null), new Client(open, null), new Client(open, null));
+                case 1 -> List.of(new Client(open, null), new Client(open, null));
+                default ->
+                    List.of(
+                            new Client(open, some),
+                            new Client("{}", KeyScope.of(List.of("a1", "b1"), List.of())),
+                            new Client("{}", KeyScope.of(List.of(), List.of("a"))));
+            };
+            this.kept = seed % 3 == 1 ? clients.getFirst().view : View.all(Encoding.JSON_FRAME);
+            load(seed % 3 == 1);
         }
 
-        private void load() {
-            table = new Table(new Table.Source(Uuid.ONE_UUID, Partitions.ALL, View.all(Encoding.JSON_FRAME)), memory);
+        private void load(boolean prunes) {
+            if (table != null) {
+                table.clear();
+            }
+            inFlight.clear();
+            reading.clear();
+            table = new Table(
+                    new Table.Source(Uuid.ONE_UUID, Partitions.ALL, kept, seed % 3 == 2),
+                    memory,
+                    new Pruning(prunes, PARTITIONS, PARTITIONS));
             partitions =
                     IntStream.range(0, PARTITIONS).mapToObj(table::addPartition).toList();
+            IntStream.range(0, PARTITIONS).forEach(it -> partitions.get(it).begin(starts[it], ends[it]));
+            clients.forEach(Client::arrive);
         }
 
         void step() {
             int partition = random.nextInt(PARTITIONS);
             Client client = clients.get(random.nextInt(clients.size()));
-            int action = random.nextInt(100);
+            int action = random.nextInt(130);
             if (action < 30) {
                 String key = random.nextInt(20) == 0 ? null : "abc".charAt(random.nextInt(3)) + "" + random.nextInt(4);
                 String value = "{\"open\":" + random.nextBoolean() + ",\"n\":" + clockMs + "}";
+                boolean isAtHome = key != null && seed % 2 == 1 && random.nextInt(60) > 0;
                 write(
-                        seed % 2 == 0 ? partition : Objects.hashCode(key) % PARTITIONS,
+                        isAtHome ? Partitions.OfKey.hash(bytes(key)) % PARTITIONS : partition,
                         key,
                         random.nextInt(4) == 0 ? null : value);
             } else if (action < 50) {
@@ -151,14 +182,22 @@ final class TableModelTest {
                 starts[partition] = random.nextLong(starts[partition], ends[partition] + 1);
                 log.removeIf(it -> it.offset < starts[it.partition]);
             } else if (action < 92) {
-                table.clear();
-                load();
-                clients.forEach(it -> it.cursor = new Cursor.Start(TableToken.parse(it.token)));
+                load(seed % 3 == 1);
             } else if (action < 96) {
                 partitions.get(partition).startAudit();
                 audit(partition);
-            } else {
+            } else if (action < 100) {
                 settle();
+            } else if (action < 104) {
+                client.leave();
+            } else if (action < 110) {
+                reading.computeIfAbsent(partition, this::startRead);
+            } else {
+                backfill(partition, KeyRanges.Kind.KEY);
+                backfill(partition, KeyRanges.Kind.PREFIX);
+            }
+            if (table.pruning().hasFailed()) {
+                load(false);
             }
         }
 
@@ -179,46 +218,119 @@ final class TableModelTest {
             return last;
         }
 
-        private ByteBuffer batches(int partition, long from) {
-            ByteBuffer batches = ByteBuffer.allocate(512);
-            log.stream()
-                    .filter(it -> it.partition == partition && it.offset >= from)
-                    .limit(3)
-                    .forEach(it -> batches.put(MemoryRecords.withRecords(
-                                    it.offset,
-                                    Compression.NONE,
-                                    0,
-                                    new SimpleRecord(it.timestampMs, bytes(it.key), bytes(it.value)))
-                            .buffer()));
-            return batches.flip();
+        private List<Stored> between(int partition, long from, long until) {
+            return log.stream()
+                    .filter(it -> it.partition == partition && it.offset >= from && it.offset < until)
+                    .toList();
+        }
+
+        private LogHistory history(int partition, long from, long until) {
+            long lastGap = LongStream.range(Math.max(from, starts[partition]), until)
+                    .filter(offset -> between(partition, offset, offset + 1).isEmpty())
+                    .max()
+                    .orElse(-1);
+            return new LogHistory(lastGap + 1, Map.of(0, until));
+        }
+
+        /** Answers as a leader does, for a few offsets at a time. */
+        private Selected select(int partition, long from, Predicate<Stored> isSelected) {
+            long until = Math.min(ends[partition], Math.max(from, starts[partition]) + 3);
+            SelectedRecords out = new SelectedRecords();
+            between(partition, from, until).stream().filter(isSelected).forEach(it -> MemoryRecords.withRecords(
+                            it.offset,
+                            Compression.NONE,
+                            0,
+                            new SimpleRecord(it.timestampMs, bytes(it.key), bytes(it.value)))
+                    .records()
+                    .forEach(record -> out.add(record, kept.shows(record))));
+            return new Selected(
+                    out.bytes(),
+                    new Position(until, 0),
+                    starts[partition],
+                    ends[partition],
+                    history(partition, from, until),
+                    null);
+        }
+
+        private Selected select(int partition, long[] offsets) {
+            return select(partition, offsets[0], it -> Arrays.binarySearch(offsets, it.offset) >= 0);
+        }
+
+        /** Searches all of the range, or only its start or its end. */
+        private Latest findLatest(int partition, FindLatest call) {
+            long length = Math.min(call.until() - call.from(), 1 + random.nextInt(30));
+            boolean isBackwards = random.nextBoolean();
+            long from = isBackwards ? call.until() - length : call.from();
+            KeyScope scope = new KeyScope(Set.copyOf(call.keys()), Set.copyOf(call.prefixes()));
+            Map<String, Long> last = new HashMap<>();
+            between(partition, from, from + length).stream()
+                    .filter(it -> scope.isEmpty() || scope.contains(bytes(it.key)))
+                    .forEach(it -> last.put(it.key, it.offset));
+            return new Latest(
+                    PackedOffsets.of(
+                            last.values().stream().mapToLong(it -> it).sorted().toArray()),
+                    isBackwards ? call.from() : from + length,
+                    isBackwards ? from : call.until(),
+                    ends[partition],
+                    history(partition, from, from + length));
+        }
+
+        /** Applies the response that is in flight, and sends the next request. Returns false if there was neither. */
+        private boolean backfill(int partition, KeyRanges.Kind kind) {
+            Backfill backfill = partitions.get(partition).backfill(kind);
+            LookupCall response = inFlight.remove(backfill);
+            if (response instanceof Latest latest) {
+                backfill.apply(latest, Long.MAX_VALUE);
+            } else if (response instanceof Selected selected) {
+                backfill.apply(selected, Long.MAX_VALUE);
+            }
+            LookupCall call = backfill.next(new PartitionKey(Uuid.ONE_UUID, "t", partition), 0);
+            if (call instanceof FindLatest find) {
+                inFlight.put(backfill, findLatest(partition, find));
+            } else if (call instanceof Select select) {
+                inFlight.put(backfill, select(partition, select.offsets().first(Integer.MAX_VALUE)));
+            }
+            return response != null || call != null;
         }
 
         private static byte[] bytes(String text) {
             return text == null ? null : text.getBytes(UTF_8);
         }
 
-        void read(int partition) {
+        private Runnable startRead(int partition) {
             PartitionRows rows = partitions.get(partition);
-            rows.startAt(starts[partition]);
-            rows.append(List.of(), batches(partition, rows.position().offset()), ends[partition], true);
+            long lastRange = table.ranges().last();
+            Selected read = select(
+                    partition,
+                    rows.position().offset(),
+                    it -> KeyHashes.selects(table.ranges().hashes(), it.key == null ? null : UTF_8.encode(it.key)));
+            return () -> rows.append(read, lastRange, true);
+        }
+
+        void read(int partition) {
+            Objects.requireNonNullElseGet(reading.remove(partition), () -> startRead(partition))
+                    .run();
         }
 
         private boolean audit(int partition) {
             PartitionRows rows = partitions.get(partition);
-            rows.startAt(starts[partition]);
-            long from = rows.auditOffset();
-            if (from != PartitionRows.NO_AUDIT) {
-                rows.audit(from, List.of(), batches(partition, from), ends[partition]);
+            long[] offsets = rows.isAuditing() && !reading.containsKey(partition) ? rows.nextAudited() : new long[0];
+            if (offsets.length > 0) {
+                rows.audit(offsets, select(partition, offsets));
             }
-            return from != PartitionRows.NO_AUDIT;
+            return offsets.length > 0;
         }
 
         void settle() {
+            clients.stream().filter(it -> it.ranges.isEmpty()).forEach(Client::arrive);
             Map<String, Stored> current = new HashMap<>();
             for (int partition = 0; partition < PARTITIONS; partition++) {
+                read(partition);
                 do {
                     read(partition);
                 } while (audit(partition)
+                        || backfill(partition, KeyRanges.Kind.KEY)
+                        || backfill(partition, KeyRanges.Kind.PREFIX)
                         || partitions.get(partition).position().offset() < ends[partition]);
                 partitions.get(partition).startAudit();
                 while (audit(partition)) {
@@ -226,6 +338,10 @@ final class TableModelTest {
                 }
                 lastOfEachKey(partition)
                         .forEach((key, it) -> current.merge(key, it, (a, b) -> a.timestampMs > b.timestampMs ? a : b));
+            }
+            if (table.pruning().hasFailed()) {
+                load(false);
+                settle();
             }
             for (Client client : clients) {
                 while (!table.select(client.view).isCurrent(client.cursor)) {
@@ -242,12 +358,25 @@ final class TableModelTest {
             private final KeyScope scope;
             private Cursor cursor = new Cursor.Start(null);
             private String token = "";
+            private List<KeyRanges.KeyRange> ranges = List.of();
             private Map<String, String> shown = new HashMap<>();
 
             Client(String filter, KeyScope scope) {
                 Filter asked = ClientFrames.filter(filter);
                 this.view = new View(Encoding.JSON_FRAME, scope == null ? asked : asked.within(scope));
                 this.scope = scope;
+            }
+
+            void arrive() {
+                ranges = table.ranges().acquire(view.filter());
+                cursor = new Cursor.Start(TableToken.parse(token));
+            }
+
+            void leave() {
+                table.remove(table.select(view));
+                table.ranges().release(ranges, 0);
+                ranges = List.of();
+                table.dropUnused(0);
             }
 
             boolean wants(Stored record) {
@@ -261,6 +390,15 @@ final class TableModelTest {
             }
 
             void take(int rows) {
+                if (ranges.isEmpty()) {
+                    arrive();
+                }
+                // A client gets keys that are not loaded only while a partition is unreadable.
+                if (!partitions.stream().allMatch(it -> ranges.stream().allMatch(it::hasLoaded))
+                        && random.nextInt(10) > 0) {
+                    return;
+                }
+                table.ranges().serve(ranges);
                 TablePage page = pages.get(table.select(view), cursor, new Credit.Grant(rows, 1_000));
                 JsonObject frame = new JsonObject("{" + page.body());
                 if (frame.containsKey("reset")) {

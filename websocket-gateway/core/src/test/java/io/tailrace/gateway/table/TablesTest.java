@@ -1,50 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.cluster.bus.DescribePartitions;
-import io.tailrace.cluster.bus.LogRequest;
-import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.MetadataView;
-import io.tailrace.cluster.metadata.PartitionImage;
-import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.lookup.OnePartition;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.View;
-import io.tailrace.log.LogRead;
-import io.tailrace.log.LogSlice;
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The tables of a node when their log fails or their memory runs out. */
 @Timeout(60)
 final class TablesTest {
     private final Vertx vertx = Vertx.vertx();
-    private final Log log = new Log();
-    private final Tables tables = new Tables(vertx, log, log, topic -> Long.MAX_VALUE, 200_000);
+    private OnePartition log;
+    private OnePartition.Node gateway;
+    private Tables tables;
+
+    @BeforeEach
+    void start(@TempDir Path dir) {
+        log = new OnePartition(vertx, dir, 1 << 24);
+        gateway = log.node(3);
+        tables = newTables(200_000);
+    }
+
+    private Tables newTables(long maxBytes) {
+        return new Tables(
+                vertx, new Tables.Dependencies(gateway, gateway.lookups, log, topic -> Long.MAX_VALUE), 2, maxBytes);
+    }
 
     @AfterEach
     void stop() {
@@ -91,6 +88,65 @@ final class TablesTest {
         assertThat(byField.next()).contains("\"removed\":[\"mine\"]");
     }
 
+    @Test
+    void aNodeReceivesOnlyTheLastVersionsOfTheSelectedKeys() throws Exception {
+        for (int i = 0; i < 1_000; i++) {
+            log.append("k" + i % 100, i + "x".repeat(1_000));
+        }
+        Client client = new Client("{\"key\":\"k7\"}");
+        assertThat(client.next()).contains("907x", "live");
+        log.append("k8", "x".repeat(10_000));
+        log.append("k7", "changed");
+        assertThat(client.next()).contains("changed");
+        assertThat(gateway.receivedBytes).hasValueLessThan(1_200);
+    }
+
+    @Test
+    void keysThatJoinDuringWritesMissNothing() throws Exception {
+        tables = newTables(1 << 24);
+        List<Client> clients = new ArrayList<>();
+        for (int i = 0; i < 150; i++) {
+            log.append("k" + i, "old");
+            clients.add(new Client("{\"key\":\"k" + i + "\"}"));
+            if (i % 30 == 0) {
+                assertThat(clients.getLast().next()).contains("old");
+            }
+            log.append("k" + i, "new");
+        }
+        for (int i = 0; i < clients.size(); i++) {
+            clients.get(i).until("new");
+            log.append("k" + i, "newest");
+        }
+        for (Client client : clients) {
+            assertThat(client.until("newest")).doesNotContain("reset");
+        }
+    }
+
+    @Test
+    void aPrefixThatExceedsTheMemoryEndsOnlyItsOwnClients() throws Exception {
+        Client small = new Client("{\"key\":\"mine\"}");
+        Client wide = new Client("{\"keyPrefix\":\"other\"}");
+        small.next();
+        wide.next();
+        for (int i = 0; i < 30; i++) {
+            log.append("other" + i, "x".repeat(10_000));
+        }
+        wide.until("LIMIT");
+        assertThat(new Client("{}").next()).startsWith("LIMIT");
+        log.append("mine", "1");
+        assertThat(small.until("mine")).doesNotContain("reset");
+    }
+
+    @Test
+    void aFilterOnValuesNeedsNoMemoryForTheOtherKeys() throws Exception {
+        log.append("mine", "{\"open\":true}");
+        for (int i = 0; i < 5_000; i++) {
+            log.append("other" + i, "{\"note\":\"" + "x".repeat(200) + "\"}");
+        }
+        assertThat(new Client("{\"json\":{\"open\":true}}").next()).contains("mine", "live");
+        assertThat(gateway.receivedBytes).hasValueLessThan(5_000 * 25);
+    }
+
     private final class Client implements TableReader.Listener {
         private final BlockingQueue<String> results = new LinkedBlockingQueue<>();
         private final TableReader reader;
@@ -121,79 +177,5 @@ final class TablesTest {
         public void onError(ErrorCode code, String text) {
             results.add(code + " " + text);
         }
-    }
-
-    /** One partition. It refuses look-ups of offsets, so the tables learn its end from their reads. */
-    private static final class Log implements LogShards, MetadataView {
-        private final List<SimpleRecord> records = new ArrayList<>();
-        private int epoch;
-        volatile boolean isDown;
-
-        synchronized void append(String key, String value) {
-            records.add(new SimpleRecord(0, key.getBytes(UTF_8), value.getBytes(UTF_8)));
-        }
-
-        synchronized void replaceWith(String key) {
-            epoch++;
-            records.clear();
-            append(key, "1");
-        }
-
-        @Override
-        @SuppressWarnings("unchecked") // the reply of a Read
-        public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
-            return request instanceof Read read && !isDown
-                    ? Future.succeededFuture(
-                            (R) new Read.Reply(List.of(read(read.parts().getFirst()))))
-                    : Future.failedFuture(Errors.NOT_LEADER_OR_FOLLOWER.exception());
-        }
-
-        private synchronized Read.Result read(Read.Part part) {
-            long offset = part.fetchOffset();
-            LogRead.Records found = LogRead.Records.empty(offset);
-            if (offset < records.size()) {
-                ByteBuffer bytes = MemoryRecords.withRecords(offset, Compression.NONE, epoch, records.get((int) offset))
-                        .buffer();
-                found = new LogRead.Records(
-                        List.of(new LogSlice.OfMemory(bytes, () -> {})), bytes.remaining(), offset, offset + 1);
-            }
-            boolean diverges = offset > 0 && part.lastFetchedEpoch() != epoch;
-            return new Read.Result(
-                    Errors.NONE,
-                    found,
-                    records.size(),
-                    records.size(),
-                    0,
-                    List.of(),
-                    diverges ? new Read.Divergence(0, 0) : null);
-        }
-
-        @Override
-        public Future<Map<Integer, List<DescribePartitions.Reply>>> describe() {
-            return Future.succeededFuture(Map.of());
-        }
-
-        @Override
-        public ClusterImage image() {
-            ClusterImage none = ClusterImage.empty("a");
-            PartitionImage partition =
-                    new PartitionImage(0, List.of(1), List.of(1), List.of(), List.of(), List.of(), List.of(), 1, 0, 0);
-            return new ClusterImage(
-                    none.clusterId(),
-                    none.version(),
-                    none.controllerId(),
-                    Map.of("t", new TopicImage("t", Uuid.ONE_UUID, List.of(partition), Map.of())),
-                    Map.of(Uuid.ONE_UUID, "t"),
-                    none.brokers(),
-                    none.brokerConfigs(),
-                    none.groupConfigs(),
-                    none.clientMetricsConfigs(),
-                    none.features(),
-                    none.nextProducerId(),
-                    none.access());
-        }
-
-        @Override
-        public void onChange(Consumer<ClusterImage> listener) {}
     }
 }

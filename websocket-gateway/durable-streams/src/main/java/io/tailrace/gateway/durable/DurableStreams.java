@@ -9,7 +9,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.log.LogConfig;
@@ -103,7 +103,7 @@ public final class DurableStreams {
             int nodeId,
             MetadataView metadata,
             LogShards logs,
-            KeyIndexes indexes,
+            KeyLookups indexes,
             Leaders leaders,
             boolean createsTopics,
             int partitions,

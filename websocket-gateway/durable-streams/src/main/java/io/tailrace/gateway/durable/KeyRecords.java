@@ -11,7 +11,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.durable.ReadRules.Message;
-import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.wire.Committed;
 import io.tailrace.log.keys.KeyHits;
@@ -69,11 +69,11 @@ final class KeyRecords {
     private final ContextInternal context;
     private final MetadataView metadata;
     private final LogShards logs;
-    private final KeyIndexes indexes;
+    private final KeyLookups indexes;
     private final Queue<Promise<Void>> waiting = new ArrayDeque<>();
     private int running;
 
-    KeyRecords(ContextInternal context, MetadataView metadata, LogShards logs, KeyIndexes indexes) {
+    KeyRecords(ContextInternal context, MetadataView metadata, LogShards logs, KeyLookups indexes) {
         this.context = context;
         this.metadata = metadata;
         this.logs = logs;

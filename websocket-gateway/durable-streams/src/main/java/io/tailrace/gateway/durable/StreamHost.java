@@ -11,7 +11,7 @@ import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.durable.StreamMachine.Clocks;
 import io.tailrace.gateway.durable.StreamMachine.Effect;
-import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.log.LogConfig;
 import io.tailrace.protocol.durable.StreamReply;
@@ -82,7 +82,7 @@ final class StreamHost {
             int nodeId,
             MetadataView metadata,
             LogShards logs,
-            KeyIndexes indexes,
+            KeyLookups indexes,
             Function<TopicImage, LogConfig> configs) {
         this.context = context;
         this.nodeId = nodeId;

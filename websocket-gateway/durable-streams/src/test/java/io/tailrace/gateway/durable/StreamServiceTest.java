@@ -59,7 +59,7 @@ final class StreamServiceTest {
 
     @BeforeEach
     void open(@TempDir Path dir) {
-        indexes = new KeyIndexes(vertx, cluster, cluster, new RealDisk(), dir, 0);
+        indexes = new KeyIndexes(vertx, cluster, cluster, new KeyIndexes.Settings(1, new RealDisk(), dir, 0, 2));
     }
 
     @AfterEach

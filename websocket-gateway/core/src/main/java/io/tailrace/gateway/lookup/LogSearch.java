@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.tailrace.gateway.log;
+package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -8,12 +8,17 @@ import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.decoding.RegistryLag;
+import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.lookup.LookupCall.Scanned;
+import io.tailrace.gateway.lookup.LookupCall.Select;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.SearchPlan;
 import io.tailrace.gateway.search.SearchPlan.Piece;
 import io.tailrace.gateway.search.SearchScan;
 import io.tailrace.gateway.search.SearchScan.Seen;
 import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.Range;
 import io.tailrace.log.keys.KeyHits;
@@ -73,14 +78,11 @@ public final class LogSearch {
 
     private static final int MAX_HITS = 4096;
 
-    /** Offsets from the key index that are at most this far apart are fetched in one read. */
-    private static final int NEAR_OFFSETS = 32;
-
     private final LogShards logs;
-    private final KeyIndexes keys;
+    private final Lookups keys;
     private final WorkerExecutor workers;
 
-    public LogSearch(LogShards logs, KeyIndexes keys, WorkerExecutor workers) {
+    public LogSearch(LogShards logs, Lookups keys, WorkerExecutor workers) {
         this.logs = logs;
         this.keys = keys;
         this.workers = workers;
@@ -88,7 +90,7 @@ public final class LogSearch {
 
     /**
      * Looks up in the key indexes the newest offsets that match the filter, for all partitions at once; see
-     * {@link KeyIndexes#find}. Never fails.
+     * {@link Lookups#find}. Never fails.
      *
      * @return the hits by partition. It omits empty partitions, and those that must be scanned because the index cannot
      *     answer
@@ -105,7 +107,7 @@ public final class LogSearch {
         return keys.find(queries, maxWaitMs);
     }
 
-    /** See {@link KeyIndexes#diskProblem}. */
+    /** See {@link Lookups#diskProblem}. */
     public Optional<String> indexProblem(TopicImage topic) {
         return keys.diskProblem(topic.id());
     }
@@ -402,15 +404,9 @@ public final class LogSearch {
                 if (lost || at.offset() >= piece.until() || (hits == null && isTooLong())) {
                     return Future.succeededFuture();
                 }
-                reads++;
-                int maxBytes = hits == null ? bytesTo(piece.until()) : bytesFor(hits);
-                // The key index describes the leader's log, which a follower may have compacted differently.
-                Future<Read.Result> read = scan.filter().restrictsKey()
-                        ? LogReads.ask(logs, partition, at, new ReadGate(1), 0, maxBytes)
-                        : LogReads.askNearby(logs, partition, at, new ReadGate(1), 0, maxBytes);
-                return read.compose(result -> take(result, held))
+                KeyScope scope = scan.filter().keyScope();
+                return (scope == null ? readBatches(held) : readKeys(scope, held))
                         .otherwise(failure -> {
-                            LogReads.reportDamage(logs, partition, at, failure);
                             lost = true;
                             return null;
                         })
@@ -430,19 +426,41 @@ public final class LogSearch {
                 return seenBytes * whole > MAX_PIECE_BYTES || foundBytes * whole > mostFoundBytes;
             }
 
-            /**
-             * Returns the size of a read that covers the next offset from the key index and those close after it. A
-             * read of one byte returns one batch.
-             */
-            private int bytesFor(NavigableSet<Long> left) {
-                long last = left.first();
-                for (long hit : left) {
-                    if (hit - last > NEAR_OFFSETS) {
-                        break;
-                    }
-                    last = hit;
-                }
-                return last == left.first() ? 1 : bytesTo(last + 1);
+            private Future<Void> readBatches(long held) {
+                return LogReads.askNearby(logs, partition, at, new ReadGate(1), 0, bytesTo(piece.until()))
+                        .compose(result -> take(result, held))
+                        .onFailure(failure -> LogReads.reportDamage(logs, partition, at, failure));
+            }
+
+            /** Has the leader pick the records of the keys out of their batches. */
+            private Future<Void> readKeys(KeyScope scope, long held) {
+                PackedOffsets offsets = hits == null
+                        ? PackedOffsets.NONE
+                        : PackedOffsets.of(
+                                hits.stream().mapToLong(Long::longValue).toArray());
+                List<KeyHashes> wanted = List.of(KeyHashes.of(0, scope.keys(), scope.beginnings()));
+                SearchScan.Part part = part(held);
+                return keys.select(new Select(
+                                partition, at, piece.until(), offsets, wanted, ValueFilter.ALL, MAX_READ_BYTES, 0, 0))
+                        .compose(selected -> RegistryLag.retrying(
+                                        () -> workers.executeBlocking(() -> scan.run(part, selected.records()), false))
+                                .map(seen -> {
+                                    Scanned all = selected.scanned();
+                                    reads += all.reads();
+                                    bytes += all.logBytes();
+                                    return take(new Seen(
+                                            seen.matches(),
+                                            selected.next(),
+                                            all.records(),
+                                            all.recordBytes(),
+                                            seen.foundBytes(),
+                                            all.firstMs(),
+                                            all.lastMs()));
+                                }));
+            }
+
+            private SearchScan.Part part(long held) {
+                return new SearchScan.Part(partition, at, piece.until(), bounds.answerBytes() - held - sizeOf(matches));
             }
 
             /** Estimates the bytes up to offset {@code until}, from the average size of the records so far. */
@@ -468,8 +486,7 @@ public final class LogSearch {
                 }
                 bytes += result.records().sizeBytes();
                 List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
-                long room = bounds.answerBytes() - held - sizeOf(matches);
-                SearchScan.Part part = new SearchScan.Part(partition, at, piece.until(), room, hits);
+                SearchScan.Part part = part(held);
                 Supplier<ByteBuffer> copy = LogReads.copyOnce(result.records());
                 return RegistryLag.retrying(
                                 () -> workers.executeBlocking(() -> scan.run(part, aborted, copy.get()), false))

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.lookup;
+
+import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.log.LogHistory;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.Latest;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.log.keys.KeyQuery;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers one {@link FindLatest}. It follows the key index from the end of the range backwards, so that the older records
+ * of a whole key are not read. What the index cannot answer is scanned forwards. Belongs to one worker context.
+ */
+final class LatestSearch {
+    static final long INDEX_WAIT_MS = 30_000;
+    static final long MAX_MS = 20_000;
+
+    private static final int MAX_HITS = 4096;
+    private static final int MAX_KEYS = 1 << 18;
+    private static final int ENTRY_BYTES = 104;
+
+    /** A search may take this much even if others have used up the memory, so that it advances. */
+    static final int GUARANTEED_BYTES = 8 << 10;
+
+    private static final long[] ALL_OFFSETS = {};
+
+    private final LogShards logs;
+    private final KeyLookups indexes;
+    private final Turns turns;
+    private final AtomicLong freeBytes;
+    private final FindLatest call;
+    private final List<KeyHashes> selected;
+    private final Set<ByteBuffer> missingKeys;
+    private final long deadlineMs = SteadyClock.nowMs() + MAX_MS;
+
+    /** The keys are Latin-1 strings, which are compact, and which the map sorts if their hashes collide. */
+    private final Map<@Nullable String, Long> lastOffsets = new HashMap<>();
+
+    private LogHistory history = LogHistory.EMPTY;
+    private long from;
+    private long until;
+    private long logEnd;
+    private long heapBytes;
+    private boolean usesIndex;
+    private int minHits = 1;
+
+    /** @param freeBytes the heap that is left for all searches of the node */
+    LatestSearch(LogShards logs, KeyLookups indexes, Turns turns, AtomicLong freeBytes, FindLatest call) {
+        this.logs = logs;
+        this.indexes = indexes;
+        this.turns = turns;
+        this.freeBytes = freeBytes;
+        this.call = call;
+        this.from = call.from();
+        this.until = call.until();
+        this.missingKeys = new HashSet<>(call.keys());
+        this.selected = hasTerms() ? List.of(KeyHashes.of(0, call.keys(), call.prefixes())) : List.of();
+    }
+
+    Future<Latest> run() {
+        Promise<Void> searched = Promise.promise();
+        usesIndex = hasTerms();
+        search(searched);
+        return searched.future()
+                .compose(done -> readLogEnd())
+                .map(done -> new Latest(
+                        PackedOffsets.of(lastOffsets.values().stream()
+                                .mapToLong(Long::longValue)
+                                .sorted()
+                                .toArray()),
+                        from,
+                        until,
+                        logEnd,
+                        history))
+                .andThen(done -> freeBytes.addAndGet(heapBytes));
+    }
+
+    /** Chains no futures, because a long search would overflow the stack when they complete. */
+    private void search(Promise<Void> searched) {
+        (usesIndex ? followIndex() : scan()).onFailure(searched::fail).onSuccess(done -> {
+            if (from >= until || isFull() || SteadyClock.nowMs() > deadlineMs) {
+                searched.complete();
+            } else {
+                search(searched);
+            }
+        });
+    }
+
+    /** A record that the index never saw may have been replaced after the range, so the caller must learn how far to read. */
+    private Future<?> readLogEnd() {
+        long[] last = {call.until() - 1};
+        return history.completeFrom() == 0 || selected.isEmpty()
+                ? Future.succeededFuture()
+                : walk(last[0], call.until(), last, record -> true);
+    }
+
+    private boolean hasTerms() {
+        return !missingKeys.isEmpty() || !call.prefixes().isEmpty();
+    }
+
+    private boolean isFull() {
+        return lastOffsets.size() >= MAX_KEYS || (heapBytes > GUARANTEED_BYTES && freeBytes.get() < 0);
+    }
+
+    private Future<Void> followIndex() {
+        int limit = call.prefixes().isEmpty() ? Math.clamp(missingKeys.size(), minHits, MAX_HITS) : MAX_HITS;
+        KeyQuery query = new KeyQuery(Set.copyOf(missingKeys), Set.copyOf(call.prefixes()), from, until, true, limit);
+        return indexes.lookUp(Map.of(call.partition(), query), INDEX_WAIT_MS).compose(found -> {
+            KeyLookups.Indexed indexed = found.get(call.partition());
+            if (indexed == null) {
+                return scan();
+            }
+            history = history.merge(indexed.history());
+            long[] hits =
+                    indexed.hits().offsets().stream().mapToLong(Long::longValue).toArray();
+            return readHits(hits, indexed.hits().from()).compose(isComplete -> {
+                if (!isComplete) {
+                    // The memory is full. Only a scan can end at any record, and still advance.
+                    usesIndex = false;
+                    return until < call.until() ? Future.succeededFuture() : scanAnew();
+                }
+                until = hasTerms() ? indexed.hits().from() : from;
+                // Hits without a new key were aborted or compacted, and there may be many more of them.
+                minHits = missingKeys.size() < query.keys().size() ? 1 : Math.min(MAX_HITS, 2 * limit);
+                return Future.succeededFuture();
+            });
+        });
+    }
+
+    private Future<Boolean> readHits(long[] hits, long next) {
+        boolean isComplete = hits.length == 0 || next >= until;
+        return isComplete || isFull()
+                ? Future.succeededFuture(isComplete)
+                : walk(next, until, hits, this::note).compose(reached -> readHits(hits, reached));
+    }
+
+    private Future<Void> scanAnew() {
+        lastOffsets.clear();
+        freeBytes.addAndGet(heapBytes);
+        heapBytes = 0;
+        return scan();
+    }
+
+    private Future<Void> scan() {
+        usesIndex = false;
+        return walk(from, until, ALL_OFFSETS, this::note).compose(reached -> {
+            from = reached;
+            return Future.succeededFuture();
+        });
+    }
+
+    /** Returns the offset at which the walk has ended. */
+    private Future<Long> walk(long start, long end, long[] offsets, Predicate<Record> visitor) {
+        LogWalk walk = new LogWalk(logs, call.partition(), Position.at(start), end, offsets, visitor);
+        return turns.run(walk::run).map(done -> {
+            if (walk.isAtLogEnd() && walk.next.offset() < end) {
+                throw Errors.OFFSET_NOT_AVAILABLE.exception();
+            }
+            history = history.merge(walk.history);
+            logEnd = Math.max(logEnd, walk.logEnd);
+            return walk.next.offset();
+        });
+    }
+
+    private boolean note(Record record) {
+        ByteBuffer key = record.key();
+        if (isFull()) {
+            return false;
+        }
+        if (KeyHashes.selects(selected, key)) {
+            int before = lastOffsets.size();
+            lastOffsets.merge(
+                    key == null ? null : new String(Utils.toArray(key), StandardCharsets.ISO_8859_1),
+                    record.offset(),
+                    Math::max);
+            if (lastOffsets.size() > before) {
+                missingKeys.remove(key);
+                heapBytes += ENTRY_BYTES + record.keySize();
+                freeBytes.addAndGet(-ENTRY_BYTES - record.keySize());
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.lookup;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.bus.ReleaseRead;
+import io.tailrace.gateway.log.LogHistory;
+import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.lookup.LookupCall.Scanned;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.BatchScan;
+import io.tailrace.gateway.wire.Range;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Shows a visitor the committed records of a range of the leader's log, or only those at given offsets. It holds no bytes
+ * between reads. Belongs to one worker context.
+ */
+final class LogWalk {
+    private static final Logger LOG = LoggerFactory.getLogger(LogWalk.class);
+
+    static final int MIN_READ_BYTES = 64 << 10;
+    private static final int MAX_READ_BYTES = 512 << 10;
+
+    /** A walk ends early after this much work, so that others get their turn. */
+    private static final long MAX_LOG_BYTES = 4 << 20;
+
+    private static final int MAX_READS = 64;
+
+    /** Offsets that are at most this far apart are fetched in one read. */
+    private static final int NEAR_OFFSETS = 32;
+
+    private final LogShards logs;
+    private final PartitionKey partition;
+    private final long until;
+    private final long[] offsets;
+    private final Predicate<Record> visitor;
+
+    Position next;
+    long logStart;
+    long logEnd;
+    LogHistory history = LogHistory.EMPTY;
+
+    private ReadGate gate = new ReadGate(1);
+    private boolean isStopped;
+    private int reads;
+    private long logBytes;
+    private long records;
+    private long recordBytes;
+    private long firstMs = Range.UNKNOWN;
+    private long lastMs = Range.UNKNOWN;
+
+    /**
+     * @param offsets ascending; empty for all
+     * @param visitor returns false to end the walk before a record
+     */
+    LogWalk(
+            LogShards logs,
+            PartitionKey partition,
+            Position from,
+            long until,
+            long[] offsets,
+            Predicate<Record> visitor) {
+        this.logs = logs;
+        this.partition = partition;
+        this.until = until;
+        this.offsets = offsets;
+        this.visitor = visitor;
+        moveTo(from);
+    }
+
+    /** Reads until the walk {@link #isOver}, or has reached the end of the log. */
+    Future<Void> run() {
+        return step(0, readBytes()).compose(done -> isOver() || isAtLogEnd() ? Future.succeededFuture() : run());
+    }
+
+    /** Reads once. If an earlier read has succeeded, a failure only ends the walk, and the next walk reports it. */
+    Future<Void> step(long deadlineMs, int maxBytes) {
+        gate = new ReadGate(1);
+        return LogReads.ask(logs, partition, next, gate, deadlineMs, maxBytes)
+                .map(this::take)
+                .<Void>mapEmpty()
+                .recover(failure -> {
+                    isStopped = true;
+                    LogReads.reportDamage(logs, partition, next, failure);
+                    return logBytes > 0 && failure instanceof ApiException
+                            ? Future.succeededFuture()
+                            : Future.failedFuture(failure);
+                });
+    }
+
+    /** Ends the walk and the wait of its read. */
+    void stop() {
+        isStopped = true;
+        logs.ask(partition, new ReleaseRead(gate))
+                .onFailure(stopped -> LOG.debug("could not release a read; it ends by itself", stopped));
+    }
+
+    boolean isOver() {
+        return isStopped || next.offset() >= until || logBytes >= MAX_LOG_BYTES || reads >= MAX_READS;
+    }
+
+    boolean isAtLogEnd() {
+        return next.offset() >= logEnd;
+    }
+
+    Scanned scanned() {
+        return new Scanned(reads, logBytes, records, recordBytes, firstMs, lastMs);
+    }
+
+    /** Estimates the bytes up to the last wanted offset that is near. A read of one byte returns one batch. */
+    private int readBytes() {
+        long last = offsets.length == 0 ? until - 1 : next.offset();
+        for (int i = indexOf(last); i < offsets.length && offsets[i] - last <= NEAR_OFFSETS; i++) {
+            last = offsets[i];
+        }
+        double expected = records == 0 ? 0 : (last + 1.0 - next.offset()) * recordBytes / records;
+        return last == next.offset() ? 1 : Math.clamp((long) (expected * 1.125), MIN_READ_BYTES, MAX_READ_BYTES);
+    }
+
+    private Position take(Read.Result result) {
+        ByteBuffer batches = LogReads.copyAndRelease(result.records());
+        long from = next.offset();
+        reads++;
+        if (result.error() == Errors.OFFSET_OUT_OF_RANGE && result.logStartOffset() > from) {
+            logStart = result.logStartOffset();
+            // This result has no last stable offset, and the walk must not take the start of the log for its end.
+            logEnd = Math.max(logEnd, wanted(logStart) < until ? wanted(logStart) + 1 : logStart);
+            return moveTo(Position.at(logStart));
+        }
+        (result.diverging() == null ? result.error() : Errors.OFFSET_OUT_OF_RANGE).maybeThrow();
+        logStart = result.logStartOffset();
+        logEnd = result.lastStableOffset();
+        logBytes += batches.remaining();
+        history = history.after(from, batches);
+        if (!batches.hasRemaining()) {
+            isStopped = true;
+            if (from < logEnd) { // Compaction has removed the rest.
+                history = history.incompleteBelow(logEnd);
+                moveTo(Position.at(logEnd));
+            }
+            return next;
+        }
+        BatchScan scan = new BatchScan(next);
+        Examiner examiner = new Examiner();
+        isStopped |= !scan.run(Objects.requireNonNullElse(result.aborted(), List.of()), batches, examiner);
+        return moveTo(examiner.isBeyondRange ? Position.at(until) : scan.position());
+    }
+
+    private Position moveTo(Position position) {
+        long wanted = Math.min(until, wanted(position.offset()));
+        next = wanted == position.offset() ? position : Position.at(wanted);
+        return next;
+    }
+
+    private long wanted(long from) {
+        int index = indexOf(from);
+        return offsets.length == 0 ? from : index < offsets.length ? offsets[index] : Long.MAX_VALUE;
+    }
+
+    private int indexOf(long from) {
+        int found = Arrays.binarySearch(offsets, from);
+        return found < 0 ? -found - 1 : found;
+    }
+
+    private final class Examiner implements BatchScan.Visitor {
+        private boolean isBeyondRange;
+
+        @Override
+        public long firstWanted(long offset) {
+            return wanted(offset);
+        }
+
+        @Override
+        public boolean visit(Record record) {
+            isBeyondRange = record.offset() >= until;
+            if (isBeyondRange || wanted(record.offset()) != record.offset()) {
+                return !isBeyondRange; // In place of a compacted record, the scan offers the next one.
+            }
+            if (!visitor.test(record)) {
+                return false;
+            }
+            records++;
+            recordBytes += record.sizeInBytes();
+            lastMs = Math.max(0, record.timestamp());
+            firstMs = records == 1 ? lastMs : firstMs;
+            return true;
+        }
+    }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.lookup;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.log.LogHistory;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.Range;
+import io.tailrace.gateway.wire.SelectedRecords;
+import io.tailrace.log.keys.KeyHits;
+import io.tailrace.log.keys.KeyQuery;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * The requests with which a node has another one search its logs, and their responses. The sender authorises the access.
+ * No request depends on an earlier one, so any can be repeated at a new leader.
+ */
+public sealed interface LookupCall {
+
+    /**
+     * Looks up keys in key indexes. The response is {@link Hits}.
+     *
+     * @param isForwarded true if the receiver must use only its own indexes
+     */
+    record Find(Map<PartitionKey, Query> queries, long maxWaitMs, boolean isForwarded) implements LookupCall {
+        static Find of(Map<PartitionKey, KeyQuery> queries, long maxWaitMs, boolean isForwarded) {
+            Map<PartitionKey, Query> encoded = new HashMap<>();
+            queries.forEach((partition, it) -> encoded.put(
+                    partition,
+                    new Query(
+                            List.copyOf(it.keys()),
+                            List.copyOf(it.prefixes()),
+                            it.from(),
+                            it.until(),
+                            it.newestFirst(),
+                            it.limit())));
+            return new Find(encoded, maxWaitMs, isForwarded);
+        }
+    }
+
+    /** A {@link KeyQuery} with the types that messages can have. */
+    record Query(
+            List<ByteBuffer> keys, List<ByteBuffer> prefixes, long from, long until, boolean newestFirst, int limit) {
+        KeyQuery decode() {
+            return new KeyQuery(Set.copyOf(keys), Set.copyOf(prefixes), from, until, newestFirst, limit);
+        }
+    }
+
+    /** @param diskProblems see {@link KeyLookups#diskProblem} */
+    record Hits(Map<PartitionKey, KeyHits> hits, Map<Uuid, String> diskProblems) implements LookupCall {
+        Map<PartitionKey, KeyLookups.Indexed> withUnknownHistory() {
+            Map<PartitionKey, KeyLookups.Indexed> found = new HashMap<>();
+            hits.forEach((partition, it) ->
+                    found.put(partition, new KeyLookups.Indexed(it, LogHistory.EMPTY.incompleteBelow(it.until()))));
+            return found;
+        }
+    }
+
+    /**
+     * Reads some of the committed records of a range. The response is {@link Selected}. It fails with
+     * OFFSET_OUT_OF_RANGE if the log was truncated before {@code from}.
+     *
+     * @param offsets selects the records at these offsets; empty for all
+     * @param keys selects the records that any of these may contain; empty for all
+     * @param maxBytes the last record may exceed this limit
+     * @param waitMs how long a reader waits for a selected record
+     * @param reader identifies a caller that follows the end of the log, or is 0. The request ends the wait of that caller's previous one
+     */
+    record Select(
+            PartitionKey partition,
+            Position from,
+            long until,
+            PackedOffsets offsets,
+            List<KeyHashes> keys,
+            ValueFilter values,
+            int maxBytes,
+            long waitMs,
+            long reader)
+            implements LookupCall {
+
+        /** Returns a request for the records at some ascending offsets. */
+        public static Select at(PartitionKey partition, long[] offsets, ValueFilter values, int maxBytes) {
+            return new Select(
+                    partition,
+                    Position.at(offsets[0]),
+                    offsets[offsets.length - 1] + 1,
+                    PackedOffsets.of(offsets),
+                    List.of(),
+                    values,
+                    maxBytes,
+                    0,
+                    0);
+        }
+
+        Select with(List<KeyHashes> otherKeys) {
+            return new Select(partition, from, until, offsets, otherKeys, values, maxBytes, waitMs, reader);
+        }
+    }
+
+    /**
+     * @param records all selected records before {@code next}; see {@link SelectedRecords}
+     * @param logEnd the last stable offset
+     */
+    record Selected(ByteBuffer records, Position next, long logStart, long logEnd, LogHistory history, Scanned scanned)
+            implements LookupCall {}
+
+    /**
+     * The work behind a response.
+     *
+     * @param recordBytes the decompressed size of the examined records
+     * @param firstMs the timestamp of the first examined record; {@link Range#UNKNOWN} if there was none
+     */
+    record Scanned(int reads, long logBytes, long records, long recordBytes, long firstMs, long lastMs) {}
+
+    /** The receiver of a {@link Select} does not have the {@link KeyHashes} that it names. */
+    record UnknownKeys() implements LookupCall {}
+
+    /**
+     * Finds the last committed record of each key in a range. Without keys and prefixes, it finds all keys. The response is {@link Latest}.
+     */
+    record FindLatest(PartitionKey partition, List<ByteBuffer> keys, List<ByteBuffer> prefixes, long from, long until)
+            implements LookupCall {}
+
+    /** The result for all of the range but {@code restFrom} to {@code restUntil}, for which memory or time has run out. */
+    record Latest(PackedOffsets offsets, long restFrom, long restUntil, long logEnd, LogHistory history)
+            implements LookupCall {}
+
+    /** Tells a replica about the sender's indexes of its partitions. The response tells about the receiver's. */
+    record Indexes(int node, List<KeyIndexes.Status> statuses) implements LookupCall {}
+
+    record Failed(Errors error, String message) implements LookupCall {}
+}

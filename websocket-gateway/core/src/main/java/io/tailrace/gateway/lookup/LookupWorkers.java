@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.lookup;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.log.WorkerLanes;
+import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.Latest;
+import io.tailrace.gateway.lookup.LookupCall.Select;
+import io.tailrace.gateway.lookup.LookupCall.Selected;
+import io.tailrace.gateway.wire.SelectedRecords;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
+
+/**
+ * Reads and filters records for look-ups, on several worker contexts. It serves this node and others alike.
+ *
+ * <p>Thread-safe. Futures complete on the caller's context.
+ */
+final class LookupWorkers {
+    private static final int MAX_WALKS_PER_LANE = 16;
+    private static final int MAX_RESPONSE_BYTES = 256 << 10;
+
+    /** The pause after a waiting read has found only other keys, so that the next one covers more records. */
+    private static final long PACE_MS = 5;
+
+    private record Lane(ContextInternal context, Turns turns, Map<Long, LogWalk> waiting) {}
+
+    private final VertxInternal vertx;
+    private final Lookups.Dependencies deps;
+    private final KeyLookups indexes;
+    private final List<Lane> lanes;
+    private final AtomicLong calls = new AtomicLong();
+    private final AtomicLong freeSearchBytes;
+
+    LookupWorkers(Vertx vertx, Lookups.Dependencies deps, KeyLookups indexes, int laneCount, long searchBytes) {
+        this.vertx = (VertxInternal) vertx;
+        this.deps = deps;
+        this.indexes = indexes;
+        this.freeSearchBytes = new AtomicLong(searchBytes);
+        this.lanes = WorkerLanes.create(vertx, "tailrace-lookups", laneCount).stream()
+                .map(context -> new Lane(context, new Turns(context, MAX_WALKS_PER_LANE), new HashMap<>()))
+                .toList();
+    }
+
+    Future<Latest> findLatest(FindLatest call) {
+        return onLane(
+                calls.incrementAndGet(),
+                lane -> new LatestSearch(deps.logs(), indexes, lane.turns, freeSearchBytes, call).run());
+    }
+
+    Future<Selected> select(Select call) {
+        return onLane(call.reader() == 0 ? calls.incrementAndGet() : call.reader(), lane -> {
+            LogWalk previous = lane.waiting.remove(call.reader());
+            if (previous != null) {
+                previous.stop();
+            }
+            // A reader follows the end of the log, and must not wait behind reads of the remote store.
+            return call.reader() == 0 ? lane.turns.run(() -> select(lane, call)) : select(lane, call);
+        });
+    }
+
+    private Future<Selected> select(Lane lane, Select call) {
+        TopicImage topic = deps.metadata()
+                .image()
+                .topic(call.partition().topicId())
+                .orElseThrow(Errors.UNKNOWN_TOPIC_ID::exception);
+        Predicate<Record> needsValue = call.values().compile(deps.registry(), topic);
+        int maxBytes = Math.min(call.maxBytes(), MAX_RESPONSE_BYTES);
+        SelectedRecords out = new SelectedRecords();
+        long[] offsets = call.offsets().first(Integer.MAX_VALUE);
+        LogWalk walk = new LogWalk(deps.logs(), call.partition(), call.from(), call.until(), offsets, record -> {
+            boolean hasRoom = out.sizeBytes() < maxBytes;
+            if (hasRoom && KeyHashes.selects(call.keys(), record.key())) {
+                out.add(record, needsValue.test(record));
+            }
+            return hasRoom;
+        });
+        if (call.reader() != 0) {
+            lane.waiting.put(call.reader(), walk);
+        }
+        return (call.reader() == 0
+                        ? walk.run()
+                        : follow(
+                                lane,
+                                walk,
+                                out,
+                                Math.max(maxBytes, LogWalk.MIN_READ_BYTES),
+                                call.waitMs() == 0 ? 0 : SteadyClock.nowMs() + call.waitMs()))
+                .andThen(done -> lane.waiting.remove(call.reader(), walk))
+                .map(done ->
+                        new Selected(out.bytes(), walk.next, walk.logStart, walk.logEnd, walk.history, walk.scanned()));
+    }
+
+    /** Reads until it has a selected record. So it holds no records while it waits, and needs no turn. */
+    private Future<Void> follow(Lane lane, LogWalk walk, SelectedRecords out, int readBytes, long deadlineMs) {
+        return walk.step(deadlineMs, readBytes).compose(read -> {
+            if (walk.isOver() || out.sizeBytes() > 0 || (walk.isAtLogEnd() && SteadyClock.nowMs() >= deadlineMs)) {
+                return Future.succeededFuture();
+            }
+            Future<Void> pause =
+                    walk.isAtLogEnd() ? lane.context.timer(PACE_MS, TimeUnit.MILLISECONDS) : Future.succeededFuture();
+            return pause.compose(
+                    due -> walk.isOver() ? Future.succeededFuture() : follow(lane, walk, out, readBytes, deadlineMs));
+        });
+    }
+
+    private <T> Future<T> onLane(long number, Function<Lane, Future<T>> work) {
+        Lane lane = lanes.get(Math.floorMod(number, lanes.size()));
+        Promise<T> done = vertx.getOrCreateContext().promise();
+        lane.context.runOnContext(
+                here -> lane.context.succeededFuture(lane).compose(work).onComplete(done));
+        return done.future();
+    }
+}

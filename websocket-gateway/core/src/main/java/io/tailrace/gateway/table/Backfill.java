@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.log.LogHistory;
+import io.tailrace.gateway.lookup.LookupCall;
+import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.Latest;
+import io.tailrace.gateway.lookup.LookupCall.Select;
+import io.tailrace.gateway.lookup.LookupCall.Selected;
+import io.tailrace.gateway.lookup.PackedOffsets;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads the past of one partition for the new {@link KeyRanges} of one kind. It decides and applies the requests, and does no I/O.
+ *
+ * <p>A batch of ranges begins only when the reads at the end of the log select them, and covers the log up to the position
+ * of that moment. So each record is seen by at least one of the two, and the higher offset of a key wins.
+ */
+final class Backfill {
+    private static final int MAX_RANGES = 256;
+    private static final int MAX_OFFSETS = 4096;
+
+    private final PartitionRows partition;
+    private final Table table;
+    private final KeyRanges.Kind kind;
+
+    /** The running batch has the ranges after {@code loadedUpTo}, up to {@code loadingUpTo}. */
+    private long loadedUpTo;
+
+    private long loadingUpTo;
+    private long startedMs;
+    private long from;
+    private long until;
+    private PackedOffsets offsets = PackedOffsets.NONE;
+
+    /** Compaction may have removed a key for a newer record. The batch is complete when the table has read that. */
+    private long completeAt;
+
+    Backfill(PartitionRows partition, Table table, KeyRanges.Kind kind) {
+        this.partition = partition;
+        this.table = table;
+        this.kind = kind;
+    }
+
+    long loadedUpTo() {
+        return loadedUpTo;
+    }
+
+    /** Returns true if readers get a range that this partition has not loaded. */
+    boolean isOverdue() {
+        Long next = table.ranges().of(kind).higherKey(loadedUpTo);
+        return next != null && next <= table.ranges().servedUpTo(kind);
+    }
+
+    boolean awaitsRead() {
+        return partition.position().offset() < completeAt;
+    }
+
+    /** Returns the lowest offset at which this may still add a version. */
+    long lowestPending() {
+        if (table.ranges().of(kind).higherKey(loadingUpTo) != null) {
+            return 0;
+        }
+        return Math.min(from < until ? from : Long.MAX_VALUE, offsets.isEmpty() ? Long.MAX_VALUE : offsets.base());
+    }
+
+    /** Returns the next {@link FindLatest} or {@link Select}; null if there is none for now. */
+    @Nullable
+    LookupCall next(PartitionKey key, long nowMs) {
+        NavigableMap<Long, KeyRanges.KeyRange> ranges = table.ranges().of(kind);
+        while (true) {
+            Collection<KeyRanges.KeyRange> batch =
+                    ranges.subMap(loadedUpTo, false, loadingUpTo, true).values();
+            if (batch.isEmpty()) {
+                setOffsets(PackedOffsets.NONE);
+                from = until;
+            } else if (!offsets.isEmpty()) {
+                return Select.at(key, offsets.first(MAX_OFFSETS), table.values(), PartitionFollower.CATCH_UP_BYTES);
+            } else if (from < until) {
+                List<ByteBuffer> texts = KeyRanges.originals(batch);
+                return kind == KeyRanges.Kind.KEY
+                        ? new FindLatest(key, texts, List.of(), from, until)
+                        : new FindLatest(key, List.of(), texts, from, until);
+            } else if (awaitsRead()) {
+                return null;
+            }
+            loadedUpTo = loadingUpTo;
+            completeAt = 0;
+            Iterator<Long> selected = ranges.subMap(loadedUpTo, false, partition.selectedUpTo(), true)
+                    .keySet()
+                    .iterator();
+            if (!selected.hasNext()) {
+                return null;
+            }
+            for (int i = 0; i < MAX_RANGES && selected.hasNext(); i++) {
+                loadingUpTo = selected.next();
+            }
+            startedMs = nowMs;
+            from = partition.logStart();
+            until = partition.position().offset();
+        }
+    }
+
+    /** @param expiryMs tombstones may have expired unseen if the batch began before this time */
+    void apply(Latest latest, long expiryMs) {
+        from = latest.restFrom();
+        until = latest.restUntil();
+        setOffsets(latest.offsets());
+        note(latest.history(), latest.logEnd(), expiryMs);
+    }
+
+    void apply(Selected selected, long expiryMs) {
+        partition.add(
+                selected,
+                key -> table.ranges().covers(key, range -> range.kind() == kind && range.number <= loadingUpTo)
+                        && !table.ranges().covers(key, partition::hasLoaded));
+        setOffsets(offsets.from(selected.next().offset()));
+        note(selected.history(), selected.logEnd(), expiryMs);
+        partition.prune();
+    }
+
+    private void note(LogHistory history, long logEnd, long expiryMs) {
+        partition.notePast(history, startedMs <= expiryMs);
+        if (history.completeFrom() > 0) {
+            completeAt = Math.max(completeAt, logEnd);
+        }
+    }
+
+    private void setOffsets(PackedOffsets next) {
+        table.rows()
+                .charge((long) next.distances().capacity() - offsets.distances().capacity());
+        offsets = next;
+    }
+}

@@ -1,0 +1,374 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.lookup.Lookups;
+import io.tailrace.gateway.lookup.Turns;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.gateway.wire.View;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.internal.ContextInternal;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The part of a node's {@link Tables} that one worker context owns. It chooses the table of each reader, and frees memory.
+ *
+ * <p>The readers of keys and prefixes share one table of a topic, and all other readers share a second. A filter on values
+ * gets a table of its own while the topic has few of them, or if the shared table exceeds the memory.
+ */
+final class TableLane {
+    private static final Logger LOG = LoggerFactory.getLogger(TableLane.class);
+
+    /** Beyond this many filters on values, one copy of the rows is cheaper than a scan of the topic for each. */
+    private static final int MAX_FILTERED_BY_CHOICE = 4;
+
+    /** A pruned table keeps one key that fails its filter for this many bytes of the limit for rows. */
+    private static final int BYTES_PER_UNMATCHED_KEY = 8192;
+
+    private static final int MAX_READS_IN_FLIGHT = 4;
+    private static final long TICK_MS = 1_000;
+
+    /** How long rows stay without readers, unless their memory is needed. */
+    private static final long IDLE_MS = 300_000;
+
+    /** How long a table that took all the memory is not tried again. A smaller one waits in proportion. */
+    private static final long OVERSIZED_MS = 600_000;
+
+    private static final int MAX_OVERSIZED = 256;
+    private static final View ALL = View.all(Encoding.JSON_FRAME);
+
+    private final Tables node;
+    private final ContextInternal context;
+    private final Tables.Dependencies deps;
+    private final MetadataView metadata;
+    private final Turns catchUps;
+    private final Turns loads;
+    private final TableMemory memory;
+    private final PageCache pages;
+    private final Map<Table.Source, TableHost> hosts = new ConcurrentHashMap<>();
+    private final Map<Table.Source, Long> oversizedUntilMs = new HashMap<>();
+    private final AtomicBoolean isUpdateQueued = new AtomicBoolean();
+    private final GatewayMemory.Reservation reservation =
+            GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.TABLES, "", 0);
+    private long reportedRowBytes;
+    private volatile boolean isTicking;
+    private volatile boolean wasUsed;
+    private volatile boolean isClosed;
+
+    TableLane(Tables node, ContextInternal context, Tables.Dependencies deps, TableMemory memory) {
+        this.node = node;
+        this.context = context;
+        this.deps = deps;
+        this.metadata = deps.metadata();
+        this.catchUps = newTurns(MAX_READS_IN_FLIGHT);
+        this.loads = newTurns(MAX_READS_IN_FLIGHT);
+        this.memory = memory;
+        this.pages = new PageCache(memory.maxPageBytes);
+        metadata.onChange(image -> {
+            if (isTicking && isUpdateQueued.compareAndSet(false, true)) {
+                execute(this::updateTopics);
+            }
+        });
+    }
+
+    TableReader open(Uuid topicId, Partitions partitions, View view, TableReader.Listener listener) {
+        TableReader reader = new TableReader(this, topicId, partitions, view, listener);
+        wasUsed = true;
+        execute(() -> place(reader));
+        return reader;
+    }
+
+    void onClosed(TableReader reader) {
+        node.countReader(reader.topicId, -1);
+    }
+
+    void close() {
+        if (wasUsed) {
+            execute(reservation::close);
+        }
+        isClosed = true;
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    LogShards logs() {
+        return deps.logs();
+    }
+
+    Lookups lookups() {
+        return deps.lookups();
+    }
+
+    PageCache pages() {
+        return pages;
+    }
+
+    void execute(Runnable task) {
+        if (!isClosed) {
+            context.runOnContext(here -> task.run());
+        }
+    }
+
+    void after(long delayMs, Runnable task) {
+        if (!isClosed) {
+            context.setTimer(delayMs, due -> task.run());
+        }
+    }
+
+    Turns newTurns(int maxRunning) {
+        return new Turns(context, maxRunning);
+    }
+
+    /** Limits the large reads of tables that have fallen behind. */
+    Turns catchUps() {
+        return catchUps;
+    }
+
+    /** Limits the reads for new keys, which may wait for the remote store. */
+    Turns loads() {
+        return loads;
+    }
+
+    /** Returns true until the lane that must free memory has done so. No table may read meanwhile. */
+    boolean isOverLimit() {
+        return node.rowBytes.get() > memory.maxRowBytes;
+    }
+
+    /** Any thread may call this. */
+    Stream<TableHost.Usage> usages() {
+        return hosts.values().stream().map(TableHost::usage);
+    }
+
+    private void place(TableReader reader) {
+        if (!isTicking) {
+            isTicking = true;
+            after(TICK_MS, this::tick);
+        }
+        TopicImage topic = metadata.image().topic(reader.topicId).orElse(null);
+        if (topic == null) {
+            reader.fail(ErrorCode.UNKNOWN_TOPIC, "the topic was deleted");
+            return;
+        }
+        Table.Source source = sourceOf(reader);
+        if (source == null) {
+            reader.fail(
+                    ErrorCode.LIMIT,
+                    "the table of " + topic.name() + " does not fit into the " + (memory.maxRowBytes >> 20)
+                            + " MiB that this node has for all tables; use a narrower filter, or a larger heap (TAILRACE_HEAP)");
+            return;
+        }
+        TableHost host = hosts.computeIfAbsent(source, first -> newHost(source, topic, true));
+        host.update(topic, deps.deleteRetentionMs().applyAsLong(topic));
+        reader.moveTo(host);
+        reader.wake();
+        host.add(reader);
+    }
+
+    /** Returns null if no table that could serve the reader fits. */
+    private Table.@Nullable Source sourceOf(TableReader reader) {
+        Filter filter = reader.view.filter();
+        Table.Source shared = new Table.Source(reader.topicId, reader.partitions, ALL, filter.restrictsKey());
+        Table.Source own = new Table.Source(reader.topicId, reader.partitions, reader.view.withoutEncoding(), false);
+        boolean mayShare = !isOversized(shared) && !isOversized(shareOf(reader));
+        if (filter.headers().isEmpty() && filter.fields().isEmpty()) {
+            return mayShare ? shared : null;
+        }
+        if (hosts.containsKey(own)) {
+            return own;
+        }
+        if (mayShare && !shared.isByKey() && hosts.containsKey(shared)) {
+            return shared;
+        }
+        if (isOversized(own)) {
+            return null;
+        }
+        long filtered = hosts.keySet().stream()
+                .filter(it -> it.topicId().equals(reader.topicId) && !it.kept().equals(ALL))
+                .count();
+        return mayShare && filtered >= MAX_FILTERED_BY_CHOICE ? shared : own;
+    }
+
+    /** Names the part that a reader has of the table by key. */
+    private static Table.Source shareOf(TableReader reader) {
+        return new Table.Source(reader.topicId, reader.partitions, reader.view.withoutEncoding(), true);
+    }
+
+    private TableHost newHost(Table.Source source, TopicImage topic, boolean mayPrune) {
+        Pruning pruning = new Pruning(
+                mayPrune && !source.kept().equals(ALL), topic.partitions().size(), (int)
+                        (memory.maxRowBytes / BYTES_PER_UNMATCHED_KEY));
+        return new TableHost(this, source, topic, new Table(source, memory, pruning));
+    }
+
+    private boolean isOversized(Table.Source source) {
+        return SteadyClock.nowMs() < oversizedUntilMs.getOrDefault(source, Long.MIN_VALUE);
+    }
+
+    /** Discards a table. Its readers get the snapshot of a new one, or an error. */
+    void rebuild(TableHost host) {
+        if (hosts.remove(host.source(), host)) {
+            if (host.table().pruning().hasFailed()) {
+                hosts.put(host.source(), newHost(host.source(), host.topic(), false));
+            }
+            host.close().forEach(this::place);
+            reportRowBytes();
+        }
+    }
+
+    private void updateTopics() {
+        isUpdateQueued.set(false);
+        for (TableHost host : List.copyOf(hosts.values())) {
+            metadata.image()
+                    .topic(host.source().topicId())
+                    .ifPresentOrElse(
+                            topic -> host.update(topic, deps.deleteRetentionMs().applyAsLong(topic)),
+                            () -> rebuild(host));
+        }
+    }
+
+    private void tick() {
+        isTicking = !hosts.isEmpty();
+        if (isTicking) {
+            after(TICK_MS, this::tick);
+        }
+        pages.clear();
+        long nowMs = SteadyClock.nowMs();
+        long unusedSinceMs = GatewayMemory.ofThisProcess().isFull() ? nowMs : nowMs - IDLE_MS;
+        List.copyOf(hosts.values()).forEach(host -> dropUnused(host, unusedSinceMs));
+        List.copyOf(hosts.values()).forEach(host -> host.tick(nowMs));
+        enforceLimits();
+    }
+
+    private void dropUnused(TableHost host, long sinceMs) {
+        host.table().dropUnused(sinceMs);
+        if (host.isEmpty()) {
+            rebuild(host);
+        }
+    }
+
+    private void reportRowBytes() {
+        node.rowBytes.addAndGet(memory.rowBytes - reportedRowBytes);
+        reportedRowBytes = memory.rowBytes;
+    }
+
+    void enforceLimits() {
+        for (reportRowBytes(); isOverLimit(); reportRowBytes()) {
+            hosts.values().forEach(TableHost::updateUsage);
+            TableHost.Usage victim = node.nextToEvict().orElse(null);
+            if (victim == null) {
+                break;
+            }
+            TableLane owner = victim.host().lane();
+            if (!equals(owner)) {
+                owner.execute(owner::enforceLimits);
+                break;
+            }
+            evict(victim);
+        }
+        chargeGateway();
+        // Acting at half of the limit leaves room for the changes of readers that keep up.
+        if (memory.changeBytes > memory.maxChangeBytes / 2) {
+            hosts.values().forEach(TableHost::trimChanges);
+            List<Changes> largestFirst = hosts.values().stream()
+                    .flatMap(host -> host.table().selections().stream())
+                    .map(selection -> selection.changes)
+                    .sorted(Comparator.comparingLong(Changes::heapBytes).reversed())
+                    .toList();
+            for (Changes changes : largestFirst) {
+                if (memory.changeBytes > memory.maxChangeBytes / 3) {
+                    changes.forgetOlderHalf();
+                }
+            }
+        }
+    }
+
+    /** Charges the tables to the gateway's budget. If that is exhausted, only the rows that readers already get stay. */
+    private void chargeGateway() {
+        while (!reservation.tryResize(memory.usedBytes())) {
+            TableHost.Usage victim = hosts.values().stream()
+                    .map(TableHost::updateUsage)
+                    .min(Tables.EVICTION)
+                    .orElseThrow();
+            switch (victim.need()) {
+                case UNUSED -> dropUnused(victim.host(), Long.MAX_VALUE);
+                case LOADING ->
+                    victim.host().waitingReaders().forEach(reader -> {
+                        reader.leave();
+                        reader.fail(ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
+                    });
+                case SERVING -> reservation.resize(memory.usedBytes());
+            }
+        }
+    }
+
+    private void evict(TableHost.Usage victim) {
+        TableHost host = victim.host();
+        if (victim.need() == TableHost.Need.UNUSED) {
+            dropUnused(host, Long.MAX_VALUE);
+        } else if (host.source().isByKey()) {
+            expelLargest(host, victim.need() == TableHost.Need.LOADING ? host.waitingReaders() : host.readers());
+        } else {
+            if (host.source().kept().equals(ALL)) {
+                LOG.warn(
+                        "the table of {} does not fit into the {} MiB for all tables, so its clients need filters; a larger heap (TAILRACE_HEAP) raises the limit",
+                        host.topic().name(),
+                        memory.maxRowBytes >> 20);
+            }
+            markOversized(host.source(), host.heapBytes());
+            rebuild(host);
+        }
+    }
+
+    /** Takes the readers with the most rows out of a table by key, so that one wide prefix does not end all others. */
+    private void expelLargest(TableHost host, List<TableReader> candidates) {
+        Map<KeyRanges.KeyRange, Long> rangeBytes = new HashMap<>();
+        ToLongFunction<TableReader> bytes = reader -> reader.ranges.stream()
+                .mapToLong(range ->
+                        rangeBytes.computeIfAbsent(range, first -> host.table().rows().within(range.entry).stream()
+                                .mapToLong(Version::heapBytes)
+                                .sum()))
+                .sum();
+        // Measuring all readers is costly, so it frees more than a few bytes.
+        long targetBytes = host.heapBytes() - host.heapBytes() / 32;
+        for (TableReader reader : candidates.stream()
+                .sorted(Comparator.comparingLong(bytes).reversed())
+                .toList()) {
+            markOversized(shareOf(reader), bytes.applyAsLong(reader));
+            reader.leave();
+            place(reader);
+            host.table().dropUnused(Long.MAX_VALUE);
+            if (host.heapBytes() <= targetBytes) {
+                return;
+            }
+        }
+    }
+
+    private void markOversized(Table.Source source, long bytes) {
+        if (oversizedUntilMs.size() >= MAX_OVERSIZED) {
+            oversizedUntilMs.remove(Collections.min(oversizedUntilMs.entrySet(), Map.Entry.comparingByValue())
+                    .getKey());
+        }
+        oversizedUntilMs.put(
+                source, SteadyClock.nowMs() + TICK_MS + OVERSIZED_MS * bytes / Math.max(bytes, memory.maxRowBytes));
+    }
+}

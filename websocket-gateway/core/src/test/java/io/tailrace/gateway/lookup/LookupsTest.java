@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.lookup;
+
+import static io.tailrace.gateway.lookup.OnePartition.KEY;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.Latest;
+import io.tailrace.gateway.lookup.LookupCall.Select;
+import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.SelectedRecords;
+import io.tailrace.log.keys.KeyQuery;
+import io.vertx.core.Vertx;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Look-ups through node 3, which has no replica. */
+@Timeout(120)
+final class LookupsTest {
+    @TempDir
+    Path dir;
+
+    private final Vertx vertx = Vertx.vertx();
+    private OnePartition cluster;
+
+    @BeforeEach
+    void start() {
+        cluster = new OnePartition(vertx, dir, 1 << 20);
+        IntStream.range(0, 100).forEach(i -> cluster.append("k" + i, "v"));
+    }
+
+    @AfterEach
+    void stop() {
+        vertx.close().await();
+    }
+
+    private List<Long> find(String key, long until) {
+        KeyQuery query = new KeyQuery(Set.of(UTF_8.encode(key)), Set.of(), 0, until, true, 10);
+        return cluster.node(3)
+                .lookups
+                .find(KEY, query, 3_600_000)
+                .await()
+                .orElseThrow()
+                .offsets();
+    }
+
+    private Optional<Boolean> isBuilt(int node) {
+        return cluster.node(node).indexes.status(KEY).map(KeyIndexes.Status::isBuilt);
+    }
+
+    /** New metadata brings the next announcements forward. */
+    private void assignUntil(BooleanSupplier condition, Integer... replicas) {
+        do {
+            cluster.assign(replicas);
+            vertx.timer(50).await();
+        } while (!condition.getAsBoolean());
+    }
+
+    @Test
+    void eachReplicaIndexesItsOwnLogAndTheGatewayNone() {
+        cluster.assign(1, 2);
+        assertThat(find("k7", 100)).containsExactly(7L);
+        assignUntil(() -> isBuilt(2).orElse(false), 1, 2);
+        assertThat(isBuilt(3)).isEmpty();
+        assertThat(cluster.node(2).receivedBytes).hasValue(0);
+        assertThat(cluster.node(3).receivedBytes).hasValue(0);
+
+        cluster.replaceWith("k7");
+        cluster.assign(2, 1);
+        assertThat(find("k7", 1)).as("after a truncation").containsExactly(0L);
+    }
+
+    @Test
+    void aFormerReplicaAnswersUntilTheNewOneHasBuiltItsIndex() {
+        find("k7", 100);
+        cluster.stalled.add(2);
+        cluster.assign(2);
+        cluster.append("k7", "new");
+        assertThat(find("k7", 101)).containsExactly(7L, 100L);
+
+        cluster.stalled.clear();
+        assignUntil(() -> isBuilt(1).isEmpty(), 2);
+        assertThat(isBuilt(2)).contains(true);
+    }
+
+    @Test
+    void aGatewayHasAnIndexOnlyWhileTheLeaderRunsAnOlderRelease() {
+        cluster.olderRelease.add(1);
+        assertThat(find("k7", 100)).containsExactly(7L);
+        assertThat(isBuilt(3)).contains(true);
+
+        cluster.olderRelease.clear();
+        assignUntil(() -> isBuilt(3).isEmpty(), 1);
+        assertThat(isBuilt(1)).contains(true);
+    }
+
+    @Test
+    void aReadSendsItsKeysAgainIfTheLeaderHasForgottenThem() {
+        cluster = new OnePartition(vertx, dir, 100);
+        List.of("a", "ab", "b", "bc").forEach(key -> cluster.append(key, "v"));
+        KeyHashes keys = KeyHashes.of(5, List.of(UTF_8.encode("a")), List.of(UTF_8.encode("b")));
+        Select call =
+                new Select(KEY, Position.at(0), 4, PackedOffsets.NONE, List.of(keys), ValueFilter.ALL, 1_000, 0, 0);
+        for (int i = 0; i < 2; i++) {
+            List<Long> offsets = new ArrayList<>();
+            SelectedRecords.forEach(
+                    cluster.node(3).lookups.select(call).await().records(),
+                    (record, omitted) -> offsets.add(record.offset()));
+            assertThat(offsets).containsExactly(0L, 2L, 3L);
+        }
+    }
+
+    @Test
+    void aSearchReportsARecordThatCompactionHasRemovedSinceItWasIndexed() {
+        FindLatest call = new FindLatest(KEY, List.of(UTF_8.encode("k7")), List.of(), 0, 100);
+        assertThat(cluster.node(3).lookups.findLatest(call).await().history().completeFrom())
+                .isZero();
+        cluster.compact(7);
+        Latest latest = cluster.node(3).lookups.findLatest(call).await();
+        assertThat(latest.offsets().isEmpty()).isTrue();
+        assertThat(latest.history().completeFrom()).isEqualTo(8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {100, 40_000, 1 << 20})
+    void searchesFindTheLastRecordOfEachKeyWithAnyMemory(long bytes) {
+        cluster = new OnePartition(vertx, dir, bytes);
+        Random random = new Random(bytes);
+        NavigableMap<Long, String> log = new TreeMap<>();
+        for (long end = 0; end < 6_000; ) {
+            for (int i = 0; i < 500; i++) {
+                log.put(end, "k" + random.nextInt(400));
+                cluster.append(log.get(end++), "v");
+            }
+            random.longs(60, 0, end).forEach(offset -> {
+                log.remove(offset);
+                cluster.compact(offset);
+            });
+            KeyScope scope =
+                    switch ((int) (end / 500 % 3)) {
+                        case 0 -> KeyScope.of(List.of(), List.of(random.nextBoolean() ? "k" : "k1"));
+                        case 1 ->
+                            KeyScope.of(
+                                    random.ints(150, 0, 500)
+                                            .mapToObj(it -> "k" + it)
+                                            .toList(),
+                                    List.of());
+                        default -> KeyScope.of(List.of(), List.of());
+                    };
+            Map<String, Long> expected = new HashMap<>();
+            log.forEach((offset, key) -> expected.put(key, offset));
+            expected.keySet().removeIf(key -> !scope.isEmpty() && !scope.contains(UTF_8.encode(key)));
+
+            Map<String, Long> found = new HashMap<>();
+            for (long from = 0, until = end; from < until; ) {
+                Latest latest = cluster.node(3)
+                        .lookups
+                        .findLatest(new FindLatest(
+                                KEY, List.copyOf(scope.keys()), List.copyOf(scope.beginnings()), from, until))
+                        .await();
+                Arrays.stream(latest.offsets().first(Integer.MAX_VALUE))
+                        .forEach(offset -> found.merge(log.get(offset), offset, Math::max));
+                from = latest.restFrom();
+                until = latest.restUntil();
+            }
+            assertThat(found).isEqualTo(expected);
+        }
+    }
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.lookup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogRequest;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReleaseRead;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.lookup.LookupCall.Selected;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.log.disk.RealDisk;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+
+/** A cluster with one partition, whose log has a batch for each record. Each node has real indexes and look-ups. */
+public final class OnePartition implements MetadataView {
+    public static final PartitionKey KEY = new PartitionKey(Uuid.ONE_UUID, "t", 0);
+
+    public volatile boolean isDown;
+
+    /** The nodes whose own replica does not respond, as if it had a long download. */
+    final Set<Integer> stalled = ConcurrentHashMap.newKeySet();
+
+    final Set<Integer> olderRelease = ConcurrentHashMap.newKeySet();
+
+    private final Vertx vertx;
+    private final Path dir;
+    private final long lookupBytes;
+    private final NavigableMap<Long, SimpleRecord> records = new TreeMap<>();
+    private final Map<Integer, Node> nodes = new ConcurrentHashMap<>();
+    private final List<Consumer<ClusterImage>> listeners = new CopyOnWriteArrayList<>();
+    private List<Integer> replicas = List.of(1);
+    private long end;
+    private int logEpoch;
+    private int leaderEpoch;
+
+    public OnePartition(Vertx vertx, Path dir, long lookupBytes) {
+        this.vertx = vertx;
+        this.dir = dir;
+        this.lookupBytes = lookupBytes;
+    }
+
+    public Node node(int id) {
+        return nodes.computeIfAbsent(id, Node::new);
+    }
+
+    public synchronized void append(String key, String value) {
+        records.put(end++, new SimpleRecord(0, key.getBytes(UTF_8), value.getBytes(UTF_8)));
+    }
+
+    /** Truncates the log, and appends a record. */
+    public synchronized void replaceWith(String key) {
+        logEpoch = ++leaderEpoch;
+        end = 0;
+        records.clear();
+        append(key, "1");
+    }
+
+    synchronized void compact(long offset) {
+        records.remove(offset);
+    }
+
+    /** Sets the replicas. The first one leads. */
+    synchronized void assign(Integer... ids) {
+        replicas = List.of(ids);
+        leaderEpoch++;
+        listeners.forEach(listener -> listener.accept(image()));
+    }
+
+    private synchronized ListOffsets.Result locate(ListOffsets.Part part) {
+        return new ListOffsets.Result(
+                Errors.NONE, -1, part.timestamp() == ListOffsetsRequest.LATEST_TIMESTAMP ? end : 0, logEpoch);
+    }
+
+    private synchronized Read.Result read(Read.Part part) {
+        long offset = part.fetchOffset();
+        ByteBufferOutputStream bytes = new ByteBufferOutputStream(0);
+        records.tailMap(offset).entrySet().stream()
+                .limit(Math.min(20, part.maxBytes()))
+                .forEach(it ->
+                        bytes.write(MemoryRecords.withRecords(it.getKey(), Compression.NONE, logEpoch, it.getValue())
+                                .buffer()));
+        int size = bytes.position();
+        LogRead.Records found = size == 0
+                ? LogRead.Records.empty(offset)
+                : new LogRead.Records(
+                        List.of(new LogSlice.OfMemory(bytes.buffer().flip(), () -> {})), size, offset, offset + 1);
+        boolean diverges = part.lastFetchedEpoch() >= 0 && part.lastFetchedEpoch() != logEpoch;
+        return new Read.Result(Errors.NONE, found, end, end, 0, List.of(), diverges ? new Read.Divergence(0, 0) : null);
+    }
+
+    @Override
+    public synchronized ClusterImage image() {
+        ClusterImage none = ClusterImage.empty("a");
+        PartitionImage partition = new PartitionImage(
+                0, replicas, replicas, List.of(), List.of(), List.of(), List.of(), replicas.getFirst(), leaderEpoch, 0);
+        SortedMap<Integer, BrokerImage> brokers = new TreeMap<>();
+        for (int id = 1; id <= 3; id++) {
+            brokers.put(id, new BrokerImage(id, 1, Uuid.ONE_UUID, List.of(), Optional.empty(), false, false));
+        }
+        return new ClusterImage(
+                none.clusterId(),
+                none.version(),
+                none.controllerId(),
+                Map.of("t", new TopicImage("t", Uuid.ONE_UUID, List.of(partition), Map.of())),
+                Map.of(Uuid.ONE_UUID, "t"),
+                brokers,
+                none.brokerConfigs(),
+                none.groupConfigs(),
+                none.clientMetricsConfigs(),
+                none.features(),
+                none.nextProducerId(),
+                none.access());
+    }
+
+    @Override
+    public void onChange(Consumer<ClusterImage> listener) {
+        listeners.add(listener);
+    }
+
+    public final class Node implements LogShards, LookupPeers {
+        public final Lookups lookups;
+
+        /** The bytes of the records that have come from other nodes. */
+        public final AtomicLong receivedBytes = new AtomicLong();
+
+        final KeyIndexes indexes;
+        private final int id;
+
+        private Node(int id) {
+            this.id = id;
+            this.indexes = new KeyIndexes(
+                    vertx,
+                    this,
+                    OnePartition.this,
+                    new KeyIndexes.Settings(id, new RealDisk(), dir.resolve("node" + id), 0, 2));
+            this.lookups = new Lookups(
+                    vertx, new Lookups.Dependencies(id, OnePartition.this, this, indexes, null, this), 2, lookupBytes);
+        }
+
+        @Override
+        public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
+            return askOwn(partition, request).andThen(reply -> {
+                if (reply.result() instanceof Read.Reply read
+                        && KEY.in(image()).orElseThrow().leader() != id) {
+                    receivedBytes.addAndGet(read.results().getFirst().records().sizeBytes());
+                }
+            });
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // each request has its own type of reply
+        public <R> Future<R> askOwn(PartitionKey partition, LogRequest<R> request) {
+            if (isDown) {
+                return Future.failedFuture(Errors.NOT_LEADER_OR_FOLLOWER.exception());
+            }
+            if (stalled.contains(id)) {
+                return vertx.timer(10).compose(due -> askOwn(partition, request));
+            }
+            return Future.succeededFuture((R)
+                    switch (request) {
+                        case Read it -> new Read.Reply(List.of(read(it.parts().getFirst())));
+                        case ListOffsets it ->
+                            new ListOffsets.Reply(List.of(locate(it.parts().getFirst())));
+                        default -> ReleaseRead.Reply.DONE;
+                    });
+        }
+
+        @Override
+        public Future<LookupCall> ask(int node, LookupCall call, long waitMs, Predicate<ClusterImage> isObsolete) {
+            if (olderRelease.contains(node)) {
+                return Future.failedFuture(Errors.UNSUPPORTED_VERSION.exception());
+            }
+            Promise<LookupCall> response = ((VertxInternal) vertx).promise();
+            LookupServer server = node(node).lookups.server();
+            server.context().runOnContext(there -> server.answer(call).onComplete(response));
+            return response.future()
+                    .andThen(reply -> receivedBytes.addAndGet(
+                            reply.result() instanceof Selected it ? it.records().remaining() : 0));
+        }
+
+        @Override
+        public Future<Map<Integer, List<DescribePartitions.Reply>>> describe() {
+            return Future.succeededFuture(Map.of());
+        }
+    }
+}
