@@ -7,21 +7,16 @@ import io.tailrace.cli.parser.Option;
 import io.tailrace.cli.text.Table;
 import io.tailrace.cli.wire.Cluster;
 import io.tailrace.cli.wire.CommandException;
-import io.tailrace.cli.wire.Retry;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
-import org.apache.kafka.common.protocol.Errors;
 
 /** {@code tailrace topics verify-replicas}: finds replicas that still have deleted records, and has them copied again. */
 final class VerifyReplicas {
-
-    private static final long REMOVAL_TIMEOUT_MS = 60_000;
 
     private final Cluster cluster;
     private final boolean repairs;
@@ -94,42 +89,13 @@ final class VerifyReplicas {
                     node,
                     "has missed a tombstone or transaction marker for offset " + offset));
             if (!wrong.isEmpty() && repairs) {
-                copyAgain(partition, replicas, wrong.keySet());
-                problems.row(
-                        topic, partition.partition(), null, "is copied again; tailrace reassignments shows how far");
+                new ReplicaRepair(cluster, partition, replicas).copyAgain(wrong.keySet());
+                problems.row(topic, partition.partition(), null, "is copied again, and no longer differs");
             }
             isOk &= wrong.isEmpty() || repairs;
         } catch (CommandException failure) {
             problems.row(topic, partition.partition(), null, failure.getMessage());
             isOk = false;
-        }
-    }
-
-    /** Moves the partition away from the wrong replicas and back. Their nodes must delete the logs in between. */
-    private void copyAgain(TopicPartition partition, List<Integer> replicas, Set<Integer> wrong) {
-        List<Integer> right =
-                replicas.stream().filter(node -> !wrong.contains(node)).toList();
-        if (right.isEmpty()) {
-            throw new CommandException("not repaired, because every replica differs; delete the keys again");
-        }
-        Reassignments.move(cluster, partition, right);
-        try {
-            for (int node : wrong) {
-                Retry.with(REMOVAL_TIMEOUT_MS, () -> {
-                    if (Reassignments.sizes(cluster, node).containsKey(partition)) {
-                        throw CommandException.refused(
-                                "partition " + partition,
-                                Errors.REQUEST_TIMED_OUT.code(),
-                                "not repaired, because node " + node + " has not deleted " + partition);
-                    }
-                    return node;
-                });
-            }
-        } finally {
-            Retry.with(REMOVAL_TIMEOUT_MS, () -> {
-                Reassignments.move(cluster, partition, replicas);
-                return replicas;
-            });
         }
     }
 }

@@ -174,7 +174,7 @@ final class BrokerApis {
 
     private static List<KafkaApi<?>> access(boolean hasRules, NodeMetadata metadata, Authorizer authorizer) {
         MetadataView view = metadata.view();
-        ControllerClient controller = metadata.controller();
+        ControllerClient controller = metadata.controllerForClients();
         return List.of(
                 new SaslHandshakeApi(),
                 new SaslAuthenticateApi(),
@@ -289,7 +289,7 @@ final class BrokerApis {
                 live::check,
                 config.topics().autoCreate(),
                 view,
-                metadata.controller(),
+                metadata.controllerForClients(),
                 metadata::quorum,
                 LogbackLevels.ofThisProcess(),
                 mutations);
@@ -307,7 +307,7 @@ final class BrokerApis {
         MetadataView view = metadata.view();
         return List.of(
                 new OffsetCommitApi(groups, view, authorizer),
-                new OffsetFetchApi(groups, view, authorizer, metadata.lease()),
+                new OffsetFetchApi(groups, view, authorizer),
                 new FindCoordinatorApi(view, topics, groups, authorizer),
                 new JoinGroupApi(groups, connections, authorizer),
                 new HeartbeatApi(groups, connections, authorizer),

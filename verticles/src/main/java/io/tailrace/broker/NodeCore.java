@@ -4,6 +4,7 @@ package io.tailrace.broker;
 import io.tailrace.broker.access.Gatekeeper;
 import io.tailrace.broker.api.ApiCallVerticle;
 import io.tailrace.broker.api.NodeProperties;
+import io.tailrace.broker.api.config.RepairResource;
 import io.tailrace.broker.audit.AuditLog;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.RackTraffic;
@@ -177,7 +178,17 @@ public final class NodeCore {
                 // It comes first, because the next checkpoint removes the evidence.
                 Component.starting("check of the logs", () -> metadata.checkLogs(vertx, directories)),
                 storage(),
+                Component.starting(
+                                "check of a recovery",
+                                () -> SurvivorImage.check(
+                                        vertx,
+                                        config.node().id(),
+                                        config.metadata().dir(),
+                                        metadata.view()))
+                        .onlyIf(config.cluster().isClustered()),
                 Component.starting("registration", () -> metadata.register(vertx)),
+                Component.verticle("witness", vertx, () -> metadata.witness(vertx), new DeploymentOptions())
+                        .onlyIf(config.cluster().isClustered()),
                 Component.verticles("replication", vertx, this::startReplication),
                 // It stops after the coordinators, because their stop completes the calls that it waits for.
                 Component.verticle(
@@ -199,6 +210,12 @@ public final class NodeCore {
                         .onlyIf(storage.scrub().isEnabled()),
                 new Component("schema registry", this::startRegistry, schemas::stop),
                 new Component("mirror", this::startMirror, this::stopMirror),
+                Component.verticle(
+                                "check of the voters",
+                                vertx,
+                                () -> new TwoVotersWarning(metadata.view()::voters),
+                                new DeploymentOptions())
+                        .onlyIf(config.cluster().isClustered()),
                 Component.starting("APIs", this::startApis));
     }
 
@@ -438,7 +455,12 @@ public final class NodeCore {
                 racks,
                 schemas,
                 health,
-                List.of(Objects.requireNonNull(mirror), backup, tiering, debug));
+                List.of(
+                        Objects.requireNonNull(mirror),
+                        backup,
+                        tiering,
+                        debug,
+                        new RepairResource(config.node().id(), bus, metadata.view())));
         apis = created;
         return vertx.deployVerticle(new ApiCallVerticle(bus, created));
     }

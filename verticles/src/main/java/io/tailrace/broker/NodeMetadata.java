@@ -18,6 +18,8 @@ import io.tailrace.broker.controller.FailureDetector;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.controller.NodeFeatures;
 import io.tailrace.broker.controller.PreviousRun;
+import io.tailrace.broker.controller.RedirectingControllerClient;
+import io.tailrace.broker.controller.WitnessVerticle;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.request.NodeState;
 import io.tailrace.cluster.config.BrokerConfigKeys;
@@ -61,6 +63,7 @@ final class NodeMetadata {
     private final BrokerConfig config;
     private final NodeProperties properties;
     private final ControlPlane plane;
+    private final ControllerClient redirecting;
     private final ClusterLinks links;
     private final MetaProperties directory;
     private final MetadataLog log;
@@ -98,6 +101,8 @@ final class NodeMetadata {
                 new FailureDetector.Sources(
                         new DiskProbe(vertx, directories.disk(), probed), links::membershipSilenceMs),
                 reason -> broken.accept(new IllegalStateException(reason)));
+        this.redirecting = new RedirectingControllerClient(
+                vertx, plane.client(), () -> view().isCutOff() ? detector().lostMs() : 0);
         links.onTrouble(plane::ended, plane::suspect);
     }
 
@@ -117,7 +122,14 @@ final class NodeMetadata {
         if (detector().isWithdrawn()) {
             return NodeState.STALLED;
         }
-        return lease().isLost() ? NodeState.STALE : NodeState.SERVING;
+        if (view().isCutOff()) {
+            return NodeState.STALE;
+        }
+        return lease().isLost() ? NodeState.WITHOUT_CONTROLLER : NodeState.SERVING;
+    }
+
+    WitnessVerticle witness(Vertx vertx) {
+        return new WitnessVerticle(vertx, config.node().id(), incarnationId(), plane.images());
     }
 
     FailureDetector detector() {
@@ -131,6 +143,11 @@ final class NodeMetadata {
 
     ControllerClient controller() {
         return plane.client();
+    }
+
+    /** Returns the controller for requests that a client could also send through another node. */
+    ControllerClient controllerForClients() {
+        return redirecting;
     }
 
     NodeProperties properties() {

@@ -9,15 +9,18 @@ import io.tailrace.broker.quorum.Lineage;
 import io.tailrace.broker.quorum.QuorumConfig.Voter;
 import io.tailrace.broker.quorum.StoredLog;
 import io.tailrace.cluster.controller.Recovery;
+import io.tailrace.cluster.metadata.ClusterImage;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Moves a stopped node into the history that a recovery begins. The first survivor gets a new metadata log, made from its old one,
- * in which it is the only voter. The others give up theirs, and join it. No log of a partition changes.
+ * in which it is the only voter. The others give up theirs, and join it unless their {@link SurvivorImage} shows that this would cost
+ * replicas. No log of a partition changes.
  */
 public final class NodeRecovery {
 
@@ -43,8 +46,18 @@ public final class NodeRecovery {
         return lineage;
     }
 
+    /** Returns the node's own metadata. That dates from before the last recovery if the node has refused to join it. */
     public StoredLog.Content metadata() throws IOException {
-        return found.log().read(lineage);
+        StoredLog.Content stored = found.log().read(lineage);
+        return refused()
+                .filter(any -> stored.image().version() > 0)
+                .map(own -> new StoredLog.Content(own.image(), stored.position(), stored.changed()))
+                .orElse(stored);
+    }
+
+    /** Ignores the image of a recovery that was interrupted before the node entered it. */
+    private Optional<SurvivorImage> refused() throws IOException {
+        return SurvivorImage.read(found.log().dir()).filter(it -> it.recovery() <= lineage.recoveries());
     }
 
     public List<Integer> voters() throws IOException {
@@ -60,9 +73,17 @@ public final class NodeRecovery {
     public void recover(List<Integer> survivors) throws IOException {
         Lineage next = lineage.next(survivors);
         locked(() -> {
+            StoredLog.Content last = metadata();
+            SurvivorImage own = refused().orElse(new SurvivorImage(next.recoveries(), last.image()));
             if (survivors.getFirst() == config.node().id()) {
-                StoredLog.Content last = metadata();
-                found.log().seed(next, Recovery.of(last.image(), Set.copyOf(survivors)), last.position(), self());
+                ClusterImage image = Recovery.asOrigin(own.image(), own.recovery());
+                // The epochs must also pass those of each recovery that this node has refused to join.
+                for (int number = own.recovery(); number <= next.recoveries(); number++) {
+                    image = Recovery.of(image, Set.copyOf(survivors));
+                }
+                found.log().seed(next, image, last.position(), self());
+            } else {
+                own.write(found.log().dir());
             }
             found.log().enter(next);
             storeEvent(next.recoveries(), survivors);

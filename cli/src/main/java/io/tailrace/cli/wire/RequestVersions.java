@@ -35,6 +35,7 @@ final class RequestVersions {
         {36, 2, 2}, // SaslAuthenticate
         {37, 3, 2}, // CreatePartitions
         {42, 2, 2}, // DeleteGroups
+        {43, 2, 2}, // ElectLeaders
         {44, 1, 1}, // IncrementalAlterConfigs
         {45, 0, 0}, // AlterPartitionReassignments
         {46, 0, 0}, // ListPartitionReassignments

@@ -24,6 +24,7 @@ public final class Addresses {
     private static final String REPLICAS = "replicas.";
     private static final String STREAMS = "streams.";
     private static final String LOOKUPS = "lookups.";
+    private static final String WITNESS = "witness.";
     private static final String TIERING = "tiering.";
     private static final String STORE = "store.";
     private static final String PING = "ping.";
@@ -39,6 +40,7 @@ public final class Addresses {
             SCHEMAS,
             BACKUP,
             REPLICAS,
+            WITNESS,
             STREAMS,
             LOOKUPS,
             TIERING,
@@ -133,6 +135,11 @@ public final class Addresses {
     /** Returns the clustered address that takes {@link CompareLogs}. Earlier releases do not listen there. */
     public static String replicas(int node) {
         return REPLICAS + node;
+    }
+
+    /** Returns the clustered address that takes {@link ConfirmEpochs}. Releases before 0.6.0 do not listen there. */
+    public static String witness(int node) {
+        return WITNESS + node;
     }
 
     /** Returns the cluster-wide address at which a node serves durable streams. Earlier releases do not listen there. */

@@ -26,6 +26,7 @@ public sealed interface LogRequest<R>
                 ListOffsets,
                 FindEpochEnds,
                 CompareLogs,
+                ConfirmLeader,
                 DeleteRecords,
                 FollowerTurn,
                 DescribePartitions,

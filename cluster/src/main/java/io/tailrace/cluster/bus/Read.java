@@ -205,6 +205,7 @@ public record Read(
      * @param aborted sorted by first offset; null unless read committed, or the backup reads attached records
      * @param diverging the epoch and offset at which the reader's log diverges from the leader's; null if it does not
      * @param preferredReplica the node from which the consumer should read instead, or -1
+     * @param hasAllDeletions for a follower: true if no tombstone or marker at or above its fetch offset has expired
      */
     public record Result(
             Errors error,
@@ -214,7 +215,8 @@ public record Read(
             long logStartOffset,
             @Nullable List<AbortedTransaction> aborted,
             @Nullable Divergence diverging,
-            int preferredReplica) {
+            int preferredReplica,
+            boolean hasAllDeletions) {
 
         private static final LogRead.Records NO_RECORDS = LogRead.Records.empty(-1);
 
@@ -226,18 +228,48 @@ public record Read(
                 long logStartOffset,
                 @Nullable List<AbortedTransaction> aborted,
                 @Nullable Divergence diverging) {
-            this(error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, -1);
+            this(error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, -1, false);
         }
 
         /** Returns a copy that sends the consumer to another node. */
         public Result redirectedTo(int node) {
             return new Result(
-                    error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, node);
+                    error,
+                    records,
+                    highWatermark,
+                    lastStableOffset,
+                    logStartOffset,
+                    aborted,
+                    diverging,
+                    node,
+                    hasAllDeletions);
         }
 
         /** Returns a copy with another high watermark and last stable offset. */
         public Result withEnds(long end, long stableEnd) {
-            return new Result(error, records, end, stableEnd, logStartOffset, aborted, diverging, preferredReplica);
+            return new Result(
+                    error,
+                    records,
+                    end,
+                    stableEnd,
+                    logStartOffset,
+                    aborted,
+                    diverging,
+                    preferredReplica,
+                    hasAllDeletions);
+        }
+
+        public Result withAllDeletions() {
+            return new Result(
+                    error,
+                    records,
+                    highWatermark,
+                    lastStableOffset,
+                    logStartOffset,
+                    aborted,
+                    diverging,
+                    preferredReplica,
+                    true);
         }
 
         public static Result nothing(

@@ -36,8 +36,8 @@ import org.apache.kafka.common.protocol.Errors;
  * 6; one that keeps the session answers by 8. Only then does the follower send kind 7.
  *
  * <p>Kinds 1 and 4 were older fetches, and 2 an older response; do not reuse them. All fixed-size fields come first, so
- * that records can be sent without a copy ({@link #encodeHead}). A diverging epoch of -1 with an end of -1 means no
- * divergence.
+ * that records can be sent without a copy ({@link #encodeHead}). A diverging epoch of -1 with a negative end means no
+ * divergence. An end of -2 also stands for {@link FetchAnswer#hasAllDeletions}, which releases before 0.6.0 ignore.
  */
 public final class ReplicaCodec {
 
@@ -53,6 +53,8 @@ public final class ReplicaCodec {
     private static final int PART_BYTES = 44;
     private static final int RESULT_BYTES = 42;
     private static final int NUMBER_BYTES = 12;
+
+    private static final EpochEnd HAS_ALL_DELETIONS = new EpochEnd(EpochEnd.UNDEFINED_EPOCH, -2);
 
     private ReplicaCodec() {}
 
@@ -184,7 +186,8 @@ public final class ReplicaCodec {
 
     private static void put(ByteBuffer bytes, ReplicaMessage.Result result) {
         FetchAnswer answer = result.answer();
-        EpochEnd diverging = answer.diverging() == null ? EpochEnd.UNDEFINED : answer.diverging();
+        EpochEnd none = answer.hasAllDeletions() ? HAS_ALL_DELETIONS : EpochEnd.UNDEFINED;
+        EpochEnd diverging = answer.diverging() == null ? none : answer.diverging();
         bytes.putShort(answer.error().code())
                 .putLong(answer.highWatermark())
                 .putLong(answer.logStartOffset())
@@ -318,7 +321,8 @@ public final class ReplicaCodec {
                         highWatermark,
                         logStartOffset,
                         diverging.isDefined() || diverging.endOffset() >= 0 ? diverging : null,
-                        baseOffset),
+                        baseOffset,
+                        diverging.equals(HAS_ALL_DELETIONS)),
                 records);
     }
 }

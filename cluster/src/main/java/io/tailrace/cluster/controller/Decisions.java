@@ -90,7 +90,12 @@ final class Decisions {
                 image -> config.features().containsKey(Handovers.FEATURE)
                         && features.isNotRuledOut(Handovers.FEATURE, image));
         ReplicaIndex index = new ReplicaIndex();
-        moves = new NodeMoves(electionConfig, index);
+        moves = new NodeMoves(
+                electionConfig,
+                index,
+                config.nodeId(),
+                image -> config.features().containsKey(Handovers.FEATURE)
+                        && features.checkNodes(Handovers.FEATURE, image).isOk());
         handovers = new Handovers(electionConfig, index);
         reassignments = new ReassignmentChanges(electionConfig);
         loads = new NodeLoads(index, config.scaling().diskMaxPercent());

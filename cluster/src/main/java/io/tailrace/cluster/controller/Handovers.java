@@ -22,11 +22,12 @@ import org.apache.kafka.common.TopicPartition;
  * replica has its whole log, so any of them may succeed it. The mark therefore names neither a successor nor a reason.
  * Both follow from the metadata at the end, and a new controller needs no other state.
  *
- * <p>A leader that does not resign in time is replaced all the same, as after a failure.
+ * <p>A leader that does not resign in time is replaced all the same, as after a failure, if it stops, is demoted or is
+ * removed. A preferred election is cancelled instead, because the successor may be the follower that is stuck.
  */
 public final class Handovers {
 
-    /** The feature that a node reports if its leaders can resign. Its level is never raised. */
+    /** The feature that a node reports if its leaders resign, and empty the ELR before they commit. Its level is never raised. */
     public static final String FEATURE = "leader.handover";
 
     /** Longer than a leader takes by default to remove a stuck follower from the ISR. */
@@ -80,6 +81,9 @@ public final class Handovers {
             if (isSupported
                     && nowMs - beganMs < (isLeaving(partition.leader(), image) ? STOP_TIMEOUT_MS : TIMEOUT_MS)) {
                 running.put(key, beganMs);
+            } else if (isSupported && !mustMove(partition, image)) {
+                completed.add(new PartitionChanged(
+                        topic.id(), partition.withHandingOver(false).after(partition)));
             } else {
                 completed.add(complete(topic, partition, image));
             }
@@ -114,6 +118,13 @@ public final class Handovers {
         return Demotion.of(leader, image).isPresent()
                 ? Leadership.demoted(partition, leader, rules)
                 : Leadership.preferred(partition, rules);
+    }
+
+    private static boolean mustMove(PartitionImage partition, ClusterImage image) {
+        int leader = partition.leader();
+        return isLeaving(leader, image)
+                || Demotion.of(leader, image).isPresent()
+                || partition.removingReplicas().contains(leader);
     }
 
     private static boolean isLeaving(int node, ClusterImage image) {

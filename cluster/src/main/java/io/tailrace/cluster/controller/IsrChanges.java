@@ -127,6 +127,12 @@ final class IsrChanges {
         }
         PartitionImage after =
                 Leadership.next(before.withLate(late), wanted, Set.of(), electionConfig.of(topic.get(), image));
+        if (wanted.equals(before.isr())
+                && before.late().isEmpty()
+                && !after.elr().isEmpty()) {
+            // The leader is about to commit, even if min.insync.replicas has been raised since it asked.
+            after = after.withElr(List.of(), List.of());
+        }
         if (after.equals(before)) {
             return Outcome.ok();
         }

@@ -111,6 +111,18 @@ final class Leadership {
     }
 
     /**
+     * Returns the partition after {@code node} was fenced, if the rest of the ISR may have died with it. All eligible
+     * replicas stay so until the leader shows that it runs, which it must do before it commits ({@link IsrChanges}).
+     */
+    static Optional<PartitionImage> fenced(PartitionImage before, int node, Rules rules) {
+        List<Integer> eligible = union(before.isr(), before.elr());
+        return without(before, node, false, rules)
+                .map(after -> before.late().isEmpty() && eligible.contains(after.leader())
+                        ? after.withElr(minus(intersect(eligible, after.replicas()), after.isr()), after.lastKnownElr())
+                        : after);
+    }
+
+    /**
      * Returns the partition after {@code node} has crashed and kept its synced records, or empty if nothing changes.
      *
      * <p>After a power cut, the other members of the ISR may never return. So unless one of them is known to run, the

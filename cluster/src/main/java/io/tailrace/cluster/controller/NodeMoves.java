@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
@@ -25,7 +26,17 @@ public final class NodeMoves {
     private final ElectionConfig electionConfig;
     private final ReplicaIndex index;
 
-    NodeMoves(ElectionConfig electionConfig, ReplicaIndex index) {
+    private final int controllerId;
+    private final Predicate<ClusterImage> leadersEmptyElr;
+
+    /** @param leadersEmptyElr tests whether all nodes are known to commit nothing while a partition has an ELR */
+    NodeMoves(
+            ElectionConfig electionConfig,
+            ReplicaIndex index,
+            int controllerId,
+            Predicate<ClusterImage> leadersEmptyElr) {
+        this.controllerId = controllerId;
+        this.leadersEmptyElr = leadersEmptyElr;
         this.electionConfig = electionConfig;
         this.index = index;
     }
@@ -90,10 +101,14 @@ public final class NodeMoves {
      * @param crashed true if its disks may lack records that it had confirmed
      */
     void departed(int node, boolean crashed, Draft draft) {
+        boolean mayStayEligible = !crashed && leadersEmptyElr.test(draft.image());
+        // This node has survived, so an ISR that contains it need not wait for its leader to prove that.
         change(
                 index.on(node, draft.image()),
                 draft,
-                (partition, rules) -> Leadership.without(partition, node, crashed, rules));
+                (partition, rules) -> mayStayEligible && !partition.isr().contains(controllerId)
+                        ? Leadership.fenced(partition, node, rules)
+                        : Leadership.without(partition, node, crashed, rules));
     }
 
     /**

@@ -44,7 +44,7 @@ final class PendingElections {
                             decided.partition(),
                             Outcome.refused(
                                     Errors.PREFERRED_LEADER_NOT_AVAILABLE,
-                                    "The preferred leader went offline or out of sync during the handover."));
+                                    "A replica went offline or fell behind during the handover."));
         }
     }
 

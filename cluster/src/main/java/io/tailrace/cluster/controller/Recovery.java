@@ -2,14 +2,19 @@
 package io.tailrace.cluster.controller;
 
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ImageBuilder;
 import io.tailrace.cluster.metadata.MetadataRecord.BrokerFencingChanged;
+import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
 import io.tailrace.cluster.metadata.MetadataRecord.ProducerIdsAllocated;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * Computes the metadata with which a cluster continues after most of its voters were lost for good.
@@ -26,6 +31,12 @@ public final class Recovery {
 
     /** Broker epochs are versions of the image. */
     private static final long VERSION_GAP = 1_000_000;
+
+    /**
+     * The settings of a node that cannot exist, which releases before 0.6.0 read and ignore. Each key is the number of a
+     * recovery, and its value is the version of the image from which that began.
+     */
+    private static final ConfigTarget ORIGINS = new ConfigTarget(ConfigTarget.Kind.BROKER, "recoveries");
 
     /** What the survivors have of a partition. */
     public enum Holding {
@@ -54,6 +65,40 @@ public final class Recovery {
         }
         next.apply(new ProducerIdsAllocated(-1, -1, last.nextProducerId() + PRODUCER_ID_GAP));
         return next.buildAt(last.version() + VERSION_GAP);
+    }
+
+    /** Returns the image with a record that the recovery with this number begins from it. */
+    public static ClusterImage asOrigin(ClusterImage last, int recovery) {
+        ImageBuilder next = ImageBuilder.from(last);
+        next.apply(new ConfigChanged(
+                ORIGINS, Map.of(Integer.toString(recovery), Long.toString(last.version())), List.of()));
+        return next.buildAt(last.version());
+    }
+
+    /**
+     * Returns the replicas that a survivor would delete only because the recovery began from older metadata than its own.
+     *
+     * @param own the survivor's last image before that recovery
+     */
+    public static List<TopicPartition> forgottenReplicas(
+            int node, ClusterImage own, int recovery, ClusterImage recovered) {
+        String origin = recovered.configs(ORIGINS).get(Integer.toString(recovery));
+        if (origin == null || Long.parseLong(origin) >= own.version()) {
+            return List.of();
+        }
+        List<TopicPartition> forgotten = new ArrayList<>();
+        for (TopicImage topic : own.topics().values()) {
+            List<PartitionImage> now =
+                    recovered.topic(topic.id()).map(TopicImage::partitions).orElse(List.of());
+            for (PartitionImage it : topic.partitions()) {
+                if (it.replicas().contains(node)
+                        && it.index() < now.size()
+                        && !now.get(it.index()).replicas().contains(node)) {
+                    forgotten.add(new TopicPartition(topic.name(), it.index()));
+                }
+            }
+        }
+        return forgotten;
     }
 
     /** The ISR has one member, which therefore compares its log with the others before it leads. */

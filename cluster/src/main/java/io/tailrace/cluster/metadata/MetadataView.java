@@ -26,6 +26,14 @@ public interface MetadataView {
         return lease().isHeld();
     }
 
+    /**
+     * Returns true if this node should send its clients to other nodes. It has lost its lease, and does not know that most
+     * nodes have lost theirs too.
+     */
+    default boolean isCutOff() {
+        return lease().isLost();
+    }
+
     /** Returns this node's lease. */
     default Lease lease() {
         return () -> true;

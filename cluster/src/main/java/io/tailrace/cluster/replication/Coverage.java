@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
  * records, but must not say that nothing newer exists.
  *
  * <p><b>It has missed a deletion.</b> A gap in the leader's log may have held a tombstone or a transaction marker for a
- * record that the follower already has. So a follower that meets a gap empties its log, unless it has copied the log from
- * its start, from this leader, and without a long pause. For such a copy the leader keeps the tombstones and markers that
- * it has yet to send. It keeps none for a replica that is merely away, so a dead node costs no disk.
+ * record that the follower already has. So a follower that meets a gap empties its log, unless the leader has all
+ * deletions from there on, or the follower has copied the log from its start, from this leader, and without a long pause.
+ * For such a copy the leader keeps the tombstones and markers that it has yet to send. It keeps none for a replica that is
+ * merely away, so a dead node costs no disk.
  */
 public final class Coverage {
 
@@ -76,8 +77,13 @@ public final class Coverage {
     /** The position of each follower that copies this log from its start. Null if there has been none. */
     private @Nullable Map<Integer, Hold> holds;
 
-    // This follower's own copy: the leader's epoch and high watermarks, and how long that leader keeps tombstones for
-    // it.
+    /** No tombstone or marker at or above this offset has expired. It is not stored, so it begins at the end of the log. */
+    private long allDeletionsFrom;
+
+    /** True if this follower may have copied a gap in which a deletion had expired. */
+    private boolean hasUnknownGaps;
+
+    // This follower's own copy: the leader's epoch and high watermarks, and how long it keeps tombstones.
     private int copyEpoch = -1;
     private long firstHighWatermark;
     private long lastHighWatermark;
@@ -90,6 +96,7 @@ public final class Coverage {
         this.placement = placement;
         this.leader = leader;
         this.follower = follower;
+        this.allDeletionsFrom = log.logEndOffset();
     }
 
     /** Records that segments are missing that end at this offset. */
@@ -100,6 +107,25 @@ public final class Coverage {
     /** Call this just before this replica begins to lead. */
     public void beginLeading() {
         leadsDespiteLoss = lacksRecords();
+        if (hasUnknownGaps) {
+            hasUnknownGaps = false;
+            expiredDeletionsBelow(log.logEndOffset());
+        }
+    }
+
+    /** Records that compaction may remove tombstones and markers below this offset. */
+    public void expiredDeletionsBelow(long offset) {
+        allDeletionsFrom = Math.max(allDeletionsFrom, offset);
+    }
+
+    /** Records that this follower copies records without looking for gaps, because the topic is not compacted now. */
+    public void copiesUnchecked() {
+        hasUnknownGaps = true;
+    }
+
+    /** Returns true if a follower that continues this leader's log at the offset misses no deletion. */
+    public boolean hasAllDeletionsFrom(long offset) {
+        return offset >= allDeletionsFrom && !lacksRecords();
     }
 
     /** Returns true if segments were removed from this log, and only another replica can have their records. */
@@ -248,7 +274,8 @@ public final class Coverage {
      *
      * @param highWatermark the leader's, or -1 if it lacks records. Its followers then keep theirs, which may be the
      *     only copy
-     * @param firstGap the first offset that the records of the response skip, or {@link #NONE}
+     * @param firstGap the first offset that the records of the response skip, or {@link #NONE} if there is none or
+     *     the leader {@linkplain #hasAllDeletionsFrom has all deletions}
      * @param askedMs when the fetch was sent
      */
     public Copy onResponse(FetchPosition position, long highWatermark, long firstGap, long askedMs, long nowMs) {
@@ -263,6 +290,7 @@ public final class Coverage {
                 || (nowMs < heldUntilMs && position.fetchOffset() < lastHighWatermark);
         heldUntilMs = isHeld ? askedMs + TRUSTED_HOLD_MS : Long.MIN_VALUE;
         lastHighWatermark = highWatermark;
+        hasUnknownGaps |= firstGap != NONE;
         boolean isFromSource = placement.isMirrored() && firstGap >= firstHighWatermark;
         if (firstGap == NONE || isHeld || isFromSource || highWatermark < 0) {
             return Copy.APPEND;

@@ -17,9 +17,24 @@ import org.jspecify.annotations.Nullable;
  *     the follower's log is a prefix of the leader's
  * @param recordsBaseOffset the base offset of the first returned batch, or -1; below the fetch offset if that lies
  *     inside a batch
+ * @param hasAllDeletions true if no tombstone or marker at or above the fetch offset has expired. False means unknown
  */
 public record FetchAnswer(
-        Errors error, long highWatermark, long logStartOffset, @Nullable EpochEnd diverging, long recordsBaseOffset) {
+        Errors error,
+        long highWatermark,
+        long logStartOffset,
+        @Nullable EpochEnd diverging,
+        long recordsBaseOffset,
+        boolean hasAllDeletions) {
+
+    public FetchAnswer(
+            Errors error,
+            long highWatermark,
+            long logStartOffset,
+            @Nullable EpochEnd diverging,
+            long recordsBaseOffset) {
+        this(error, highWatermark, logStartOffset, diverging, recordsBaseOffset, false);
+    }
 
     public static FetchAnswer refused(Errors error) {
         return new FetchAnswer(error, -1, -1, null, -1);

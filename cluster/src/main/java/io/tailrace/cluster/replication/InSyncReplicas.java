@@ -82,6 +82,10 @@ final class InSyncReplicas {
         proposed = committed;
     }
 
+    boolean proposesUnchanged() {
+        return committed.equals(proposed) && proposedLate.equals(late);
+    }
+
     void proposeNoneLate() {
         proposed = committed;
         proposedLate = List.of();
@@ -104,7 +108,7 @@ final class InSyncReplicas {
         proposed = committed.stream().filter(it -> !nodeIds.contains(it)).toList();
     }
 
-    /** Drops the proposal, after the controller has definitely rejected it. */
+    /** Drops the proposal, when it can no longer change the ISR. */
     void drop() {
         proposed = null;
         proposedLate = late;

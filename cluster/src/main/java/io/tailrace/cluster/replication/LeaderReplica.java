@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * ({@code flush.messages}).
  *
  * <p><b>Without the node's lease</b>, another node may lead already, so acks=1 waits for the high watermark too. If an
- * append then waits in vain, this leader is <em>cut off</em>. It rejects all appends until the lease returns or the high
- * watermark rises, so that retries do not fill its log with duplicates.
+ * append then waits, and the {@link Witnesses} do not confirm this leader, it is <em>cut off</em>. It rejects all appends
+ * until the lease returns or the high watermark rises, so that retries do not fill its log with duplicates.
  *
  * <p><b>The high watermark</b> is the lowest durable end among the in-sync replicas, including proposed ones
  * ({@link InSyncReplicas}). It also waits for a caught-up follower that is about to join, which a fast producer would
@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * {@code replica.lag.time.max.ms}. It proposes to add one that has fetched in this epoch, since its last start, at or
  * above both the high watermark and the epoch's start (KAFKA-7128, KAFKA-15221). Proposals go to the controller one at
  * a time, and count only when they come back in an image.
+ *
+ * <p><b>A fenced replica</b> may stay in the ELR although the ISR is large enough, because the controller does not know
+ * whether the rest has survived. The leader commits nothing until it has emptied the ELR, by proposing its ISR unchanged.
  *
  * <p><b>A handover</b> begins when the metadata asks for it. The leader stores no further append. When it has answered
  * the stored ones, and every in-sync follower has synced its whole log, it <em>resigns</em> by a proposal. A successor
@@ -105,6 +108,9 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     /** True if the pending proposal ends a handover. */
     private boolean isResigning;
+
+    /** True while the controller may elect a replica from the ELR, which must therefore miss no commit. */
+    private boolean hasElr;
 
     private boolean hasLease = true;
     private boolean isCutOff;
@@ -179,6 +185,11 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     /** Returns true if this node leads, and does not reject appends for being cut off or handing over. */
     boolean takesAppends() {
         return leading && !isCutOff && !replicas.handingOver();
+    }
+
+    /** Returns true if the high watermark can rise without a decision of the controller. */
+    public boolean canCommit() {
+        return !hasElr && !inSync.hasFewerSyncedThan(replicas.minInSyncReplicas());
     }
 
     /** Returns true if this leader has asked the controller to replace it, and does not know the outcome yet. */
@@ -413,9 +424,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         List<LeaderEffect<T>> effects = new ArrayList<>();
         if (leading) {
             answerParked(effects);
-            // A move of a follower raises the epoch too. Unless another node may have led in between, the stored
-            // appends
-            // keep waiting, because their retries would be stored again.
+            // A move of a follower raises the epoch too. Unless another node may have led in between, the
+            // stored appends keep waiting, because their retries would be stored again.
             if (elected.replicas().leaderEpoch() > leaderEpoch() + 1) {
                 refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);
             }
@@ -431,6 +441,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         advance(effects, nowMs);
         acknowledgeAcksOne(effects);
         proposeNoneLate(effects);
+        proposeEmptyElr(effects);
         return effects;
     }
 
@@ -440,6 +451,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         proposalUnsent = false;
         proposalLost = false;
         isResigning = false;
+        hasElr = changed.hasElr();
         followers.keySet().retainAll(changed.replicas());
         for (int replica : changed.replicas()) {
             if (replica != nodeId) {
@@ -464,6 +476,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         refuseBelowMinIsr(effects);
         advance(effects, nowMs);
         proposeNoneLate(effects);
+        proposeEmptyElr(effects);
         return effects;
     }
 
@@ -556,6 +569,13 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
     }
 
+    private void proposeEmptyElr(List<LeaderEffect<T>> effects) {
+        if (hasElr && !inSync.isPending() && !inSync.hasFewerSyncedThan(replicas.minInSyncReplicas())) {
+            inSync.proposeUnchanged();
+            effects.add(proposal());
+        }
+    }
+
     private List<LeaderEffect<T>> onTicked(long logEndOffset, long nowMs) {
         if (!leading) {
             return List.of();
@@ -579,6 +599,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         // a follower that was about to join the ISR may have fallen behind
         advance(effects, nowMs);
         proposeNoneLate(effects);
+        proposeEmptyElr(effects);
         return effects;
     }
 
@@ -620,7 +641,16 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
         List<LeaderEffect<T>> effects = new ArrayList<>();
         switch (answered.error()) {
-            case NONE -> {} // accepted; the new ISR arrives with the next metadata image
+            case NONE -> {
+                // A new ISR arrives with the next image. Before 0.6.0, a controller may write none for the same ISR.
+                if (hasElr && !isResigning && inSync.proposesUnchanged()) {
+                    hasElr = false;
+                    proposalUnsent = false;
+                    proposalLost = false;
+                    inSync.drop();
+                    advance(effects, nowMs);
+                }
+            }
             case INELIGIBLE_REPLICA -> {
                 if (proposalLost || isResigning) {
                     proposalUnsent = true; // an earlier attempt may arrive until the partition epoch grows
@@ -682,7 +712,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private void advance(List<LeaderEffect<T>> effects, long nowMs) {
-        if (inSync.hasFewerSyncedThan(replicas.minInSyncReplicas())) {
+        if (!canCommit()) {
             return;
         }
         long committed = durableEndOffset;

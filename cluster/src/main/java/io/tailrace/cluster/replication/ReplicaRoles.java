@@ -469,7 +469,8 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 effectiveMinIsr,
                 eligibleEpochs(partition, effectiveMinIsr),
                 partition.late().stream().filter(partition.isr()::contains).toList(),
-                partition.handingOver());
+                partition.handingOver(),
+                !partition.elr().isEmpty());
     }
 
     /** Returns the broker epochs of the replicas that may be in the ISR. A demoted node may only if it is needed. */

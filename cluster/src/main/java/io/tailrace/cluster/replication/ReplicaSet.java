@@ -18,6 +18,7 @@ import java.util.Map;
  * @param late the ISR members that an earlier release has marked as possibly not having synced all committed records,
  *     in ascending order
  * @param handingOver true if the controller has asked the leader to finish its appends and resign
+ * @param hasElr true if the controller may also elect replicas outside the ISR
  */
 public record ReplicaSet(
         int leaderEpoch,
@@ -27,7 +28,8 @@ public record ReplicaSet(
         int minInSyncReplicas,
         Map<Integer, Long> brokerEpochs,
         List<Integer> late,
-        boolean handingOver) {
+        boolean handingOver,
+        boolean hasElr) {
 
     public ReplicaSet {
         replicas = List.copyOf(replicas);
@@ -44,7 +46,16 @@ public record ReplicaSet(
             List<Integer> inSyncReplicas,
             int minInSyncReplicas,
             Map<Integer, Long> brokerEpochs) {
-        this(leaderEpoch, partitionEpoch, replicas, inSyncReplicas, minInSyncReplicas, brokerEpochs, List.of(), false);
+        this(
+                leaderEpoch,
+                partitionEpoch,
+                replicas,
+                inSyncReplicas,
+                minInSyncReplicas,
+                brokerEpochs,
+                List.of(),
+                false,
+                false);
     }
 
     /**

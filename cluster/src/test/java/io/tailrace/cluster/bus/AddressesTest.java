@@ -19,6 +19,7 @@ class AddressesTest {
                         Addresses.audience(12),
                         Addresses.schemas(12),
                         Addresses.backup(12),
+                        Addresses.witness(12),
                         Addresses.streams(12),
                         Addresses.tiering(12),
                         Addresses.store(12),

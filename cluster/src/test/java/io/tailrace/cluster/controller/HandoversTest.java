@@ -89,7 +89,11 @@ class HandoversTest {
     @Test
     void movesAHotLeaderByAHandover() {
         Draft draft = new Draft(harness.published());
-        new NodeMoves(new ElectionConfig(new PermissivePolicy(), any -> true, any -> true), new ReplicaIndex())
+        new NodeMoves(
+                        new ElectionConfig(new PermissivePolicy(), any -> true, any -> true),
+                        new ReplicaIndex(),
+                        1,
+                        any -> true)
                 .prefer(1, harness.published().topic("t").orElseThrow(), harness.partition(), draft);
 
         PartitionImage after = draft.image().partition("t", 0).orElseThrow();
@@ -165,8 +169,18 @@ class HandoversTest {
     }
 
     @Test
-    void replacesALeaderThatNeverResigns() {
-        electNode2();
+    void cancelsAPreferredElectionIfTheLeaderNeverResigns() {
+        long request = electNode2();
+
+        pass(Handovers.TIMEOUT_MS + 1_000);
+
+        assertLedBy(3);
+        assertThat(outcomeOf(request)).isEqualTo(Errors.PREFERRED_LEADER_NOT_AVAILABLE);
+    }
+
+    @Test
+    void replacesARemovedLeaderThatNeverResigns() {
+        reassign(2, 1);
         pass(Handovers.TIMEOUT_MS);
         assertHandingOver();
         pass(1_000);
@@ -205,6 +219,45 @@ class HandoversTest {
         resign();
 
         assertLedBy(2);
+    }
+
+    @Test
+    void keepsAFencedReplicaEligibleUntilTheLeaderShowsThatItRuns() {
+        placeAwayFromTheController();
+
+        fence(3);
+        assertLedBy(2);
+        assertThat(harness.partition().elr()).containsExactly(3);
+
+        harness.alter(2, harness.inSync(new Integer[] {2}));
+        assertThat(harness.partition().elr()).isEmpty();
+    }
+
+    @Test
+    void eitherOfTwoReplicasThatDiedTogetherLeads() {
+        placeAwayFromTheController();
+        fence(3);
+        fence(2);
+
+        beat(3);
+
+        assertLedBy(3);
+    }
+
+    @Test
+    void keepsNoFencedReplicaEligibleBesideALeaderThatWouldCommitWithoutIt() {
+        placeAwayFromTheController();
+        earlierRelease.add(2);
+        beat(2);
+
+        fence(3);
+
+        assertThat(harness.partition().elr()).isEmpty();
+    }
+
+    private void placeAwayFromTheController() {
+        harness.ask(new ControllerRequest.DeleteTopics(List.of(ControllerRequest.TopicRef.named("t"))));
+        harness.place(1, 3, 2);
     }
 
     private void assertHandingOver() {

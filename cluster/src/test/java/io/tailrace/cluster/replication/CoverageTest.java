@@ -125,6 +125,20 @@ final class CoverageTest implements FollowerLog, Coverage.Placement {
         assertThat(coverage.appliesRetention()).isFalse();
     }
 
+    @Test
+    void aLeaderHasAllDeletionsOnlyAboveThoseThatMayHaveExpired() {
+        long end = logEndOffset();
+        assertThat(coverage.hasAllDeletionsFrom(end - 1))
+                .as("from before the log was opened")
+                .isFalse();
+        assertThat(coverage.hasAllDeletionsFrom(end)).isTrue();
+
+        coverage.expiredDeletionsBelow(end + 10);
+
+        assertThat(coverage.hasAllDeletionsFrom(end + 9)).isFalse();
+        assertThat(coverage.hasAllDeletionsFrom(end + 10)).isTrue();
+    }
+
     private Copy respond(int leaderEpoch, long fetchOffset, long firstGap, long nowMs) {
         return coverage.onResponse(new FetchPosition(leaderEpoch, fetchOffset, 0, 0), 500, firstGap, nowMs, nowMs);
     }

@@ -109,6 +109,21 @@ class LeaderHandoverTest {
         assertThat(step(new Elected<>(set(2, 2, false), END, END))).containsExactly(notLeader("stored"));
     }
 
+    @Test
+    void commitsNothingUntilTheControllerHasEmptiedTheElr() {
+        store(ALL);
+        fetch(2);
+        ReplicaSet fenced =
+                new ReplicaSet(0, 1, NODES, List.of(1, 2), 1, Map.of(1, 10L, 2, 20L), List.of(), false, true);
+
+        assertThat(step(new ReplicasChanged<>(fenced))).singleElement().isInstanceOf(AlterIsr.class);
+        assertThat(step(new LeaderEvent.AlterIsrAnswered<>(0, 1, Errors.INELIGIBLE_REPLICA)))
+                .isEmpty();
+        assertThat(step(new LeaderEvent.Ticked<>(END))).singleElement().isInstanceOf(AlterIsr.class);
+
+        assertThat(step(new LeaderEvent.AlterIsrAnswered<>(0, 1, Errors.NONE))).contains(new Acknowledge<>("stored"));
+    }
+
     private void store(short acks) {
         step(new Staged<>("stored", acks, END));
         step(new Synced<>(END));
@@ -136,6 +151,14 @@ class LeaderHandoverTest {
 
     private static ReplicaSet set(int leaderEpoch, int partitionEpoch, boolean handingOver) {
         return new ReplicaSet(
-                leaderEpoch, partitionEpoch, NODES, NODES, 2, Map.of(1, 10L, 2, 20L, 3, 30L), List.of(), handingOver);
+                leaderEpoch,
+                partitionEpoch,
+                NODES,
+                NODES,
+                2,
+                Map.of(1, 10L, 2, 20L, 3, 30L),
+                List.of(),
+                handingOver,
+                false);
     }
 }

@@ -101,7 +101,7 @@ class UnsyncedFollowersTest {
     private static ReplicaSet replicas(int partitionEpoch, List<Integer> isr, int minInSync, List<Integer> late) {
         // Node 2 is out of sync only when it is fenced.
         Map<Integer, Long> active = isr.contains(2) ? Map.of(1, 7L, 2, 7L, 3, 7L) : Map.of(1, 7L, 3, 7L);
-        return new ReplicaSet(0, partitionEpoch, ALL, isr, minInSync, active, late, false);
+        return new ReplicaSet(0, partitionEpoch, ALL, isr, minInSync, active, late, false, false);
     }
 
     private List<LeaderEffect<String>> elect(ReplicaSet replicas) {

@@ -10,8 +10,10 @@ import java.util.List;
  * @param cleanedTo the log's first dirty offset once all replacements are swapped in
  * @param bytesBefore the size of the original segments
  * @param bytesAfter the size of the cleaned segments
+ * @param expiredEnd the offset below which the pass may have removed expired tombstones and markers, or 0
  */
-public record CompactionResult(List<Replacement> replacements, long cleanedTo, long bytesBefore, long bytesAfter) {
+public record CompactionResult(
+        List<Replacement> replacements, long cleanedTo, long bytesBefore, long bytesAfter, long expiredEnd) {
 
     /**
      * A cleaned segment and the segments that it replaces.

@@ -36,6 +36,8 @@ final class RetentionFilter {
     /** The number of records in the batches filtered so far, which is the ordinal of the next batch's first record. */
     private long nextNumber;
 
+    private long expiredEnd;
+
     /** @param segmentEnds the end offsets (exclusive) of the segments that this pass writes */
     RetentionFilter(
             CompactionPlan plan,
@@ -64,6 +66,9 @@ final class RetentionFilter {
         boolean canDiscard = trail.canDiscard(batch);
         boolean horizonPassed =
                 batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs && batch.lastOffset() < keepsDeletionsFrom;
+        if (horizonPassed) {
+            expiredEnd = batch.nextOffset();
+        }
         if (canDiscard && (!batch.isControl() || horizonPassed)) {
             return withoutRecords(batch);
         }
@@ -86,6 +91,11 @@ final class RetentionFilter {
         }
         // If delete.retention.ms is so long that the horizon overflows, set no horizon: the tombstones stay forever.
         return retained.write(cursor, needsHorizon && newHorizonMs >= 0 ? newHorizonMs : BatchRewriter.NO_HORIZON);
+    }
+
+    /** Returns the end of the last batch whose tombstones or marker may have been removed, or 0. */
+    long expiredEnd() {
+        return expiredEnd;
     }
 
     private boolean stays(RecordCursor record, long number, boolean horizonPassed) {

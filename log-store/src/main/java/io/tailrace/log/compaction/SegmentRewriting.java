@@ -164,7 +164,7 @@ final class SegmentRewriting {
     }
 
     CompactionResult result(long cleanedTo) {
-        return new CompactionResult(replacements, cleanedTo, bytesBefore, bytesAfter);
+        return new CompactionResult(replacements, cleanedTo, bytesBefore, bytesAfter, filter.expiredEnd());
     }
 
     /** Deletes all files that this pass wrote. */

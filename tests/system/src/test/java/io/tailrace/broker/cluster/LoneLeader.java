@@ -24,6 +24,8 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
@@ -82,6 +84,25 @@ final class LoneLeader {
         nodes.eventually(() -> assertThat(Http.get(url + "/readyz").body()).contains("lease"));
         assertThat(pathsThatReportAnEnd()).isEmpty();
         assertThat(shareFetch()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    /** Call this after {@link #assertReportsNoEnd}. The request's own timeout would outlast the test. */
+    void assertSendsAdminClientsAway() {
+        DeleteTopicsRequestData request =
+                new DeleteTopicsRequestData().setTopicNames(List.of(TOPIC)).setTimeoutMs(3_600_000);
+        nodes.eventually(() -> {
+            try (RawClient client =
+                    new RawClient(URI.create("//" + nodes.address(1)).getPort())) {
+                client.send(ApiKeys.DELETE_TOPICS, 5, 1, request);
+                assertThat(client.receive(ApiKeys.DELETE_TOPICS, 5, 1, new DeleteTopicsResponseData())
+                                .responses())
+                        .singleElement()
+                        .satisfies(it -> {
+                            assertThat(Errors.forCode(it.errorCode())).isEqualTo(Errors.NOT_CONTROLLER);
+                            assertThat(it.errorMessage()).contains("another node");
+                        });
+            }
+        });
     }
 
     private List<String> pathsThatReportAnEnd() {

@@ -74,6 +74,7 @@ final class PowerCutIT {
                 leader.assertReportsEnds(admin);
                 nodes.pause(2);
                 leader.assertReportsNoEnd();
+                leader.assertSendsAdminClientsAway();
             }
         }
     }

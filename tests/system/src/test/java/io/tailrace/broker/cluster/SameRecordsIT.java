@@ -10,6 +10,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.cli.CommandLine;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.LogLines;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,6 +21,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -27,10 +30,12 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
@@ -83,6 +88,68 @@ final class SameRecordsIT {
         awaitInSync("deleted");
         assertThat(hasValue(3, "deleted")).isFalse();
         assertThat(verify("deleted")).startsWith("0: no replica differs in 1 partition");
+    }
+
+    @Test
+    void aReplicaThatHasMissedNoDeletionKeepsItsLog() throws Exception {
+        create("spared", Map.of("cleanup.policy", "compact", "segment.ms", "1", "min.cleanable.dirty.ratio", "0"));
+        try (LogLines log = new LogLines("io.tailrace.broker.partitions.Followers").withInfo();
+                KafkaProducer<String, String> producer = NODES[0].textProducer()) {
+            producer.send(new ProducerRecord<>("spared", "erased", SECRET_VALUE))
+                    .get();
+            eventually(() -> assertThat(hasValue(3, "spared")).isTrue());
+            stop(3);
+            producer.send(new ProducerRecord<>("spared", "erased", null)).get();
+            producer.send(new ProducerRecord<>("spared", "other", "replaced")).get();
+            eventually(() -> {
+                producer.send(new ProducerRecord<>("spared", "other", "value")).get();
+                assertThat(has(1, "spared", "replaced")).isFalse();
+            });
+
+            start(3);
+
+            awaitInSync("spared");
+            assertThat(log.messages())
+                    .noneMatch(it -> it.startsWith("spared-0") && it.contains("copying the log again"));
+        }
+    }
+
+    @Test
+    void aCommandRepairsAWrongLeaderInPlace() throws Exception {
+        TopicPartition partition = new TopicPartition("misled", 0);
+        deleteWhileNode3IsAway("misled");
+        setPolicy("misled", "delete");
+        start(3);
+        awaitInSync("misled");
+        setPolicy("misled", "compact");
+        admin.alterPartitionReassignments(
+                        Map.of(partition, Optional.of(new NewPartitionReassignment(List.of(3, 1, 2)))))
+                .all()
+                .get();
+        eventually(() -> {
+            admin.electLeaders(ElectionType.PREFERRED, Set.of(partition))
+                    .partitions()
+                    .get();
+            assertThat(ClusterProcesses.describe(admin, "misled")
+                            .partitions()
+                            .getFirst()
+                            .leader()
+                            .id())
+                    .isEqualTo(3);
+        });
+
+        try (LogLines log = new LogLines("io.tailrace.broker.partitions.HostedPartitions")) {
+            eventually(() -> assertThat(verify("misled", "--repair")).startsWith("0: "));
+
+            assertThat(log.messages()).anyMatch(it -> it.startsWith("misled-0: deleting the log: it is corrupt"));
+        }
+        assertThat(hasValue(3, "misled")).isFalse();
+        eventually(() -> assertThat(ClusterProcesses.describe(admin, "misled")
+                        .partitions()
+                        .getFirst()
+                        .replicas())
+                .extracting(it -> it.id())
+                .containsExactly(3, 1, 2));
     }
 
     /** A follower takes no care about gaps in a topic that is not compacted, as earlier releases did in every topic. */

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.StockClients;
 import io.tailrace.broker.command.Commands;
 import io.tailrace.broker.command.TypedLine;
 import java.io.ByteArrayOutputStream;
@@ -13,7 +14,13 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -70,6 +77,62 @@ final class RecoveryIT {
                                     first -> assertThat(first).contains("from node 1 (recovery 1)"),
                                     second -> assertThat(second).contains("from node 2, node 1 (recovery 2)")));
         }
+    }
+
+    @Test
+    void aSurvivorWithNewerMetadataKeepsItsReplicasUntilItIsNamedFirst() throws Exception {
+        try (ClusterProcesses nodes = new ClusterProcesses(dir, 3)) {
+            cluster = nodes;
+            start(1, 2, 3);
+            try (Admin admin = cluster.admin(2)) {
+                cluster.eventually(() -> {
+                    assertThat(admin.describeCluster().nodes().get()).hasSize(3);
+                    assertThat(admin.describeMetadataQuorum().quorumInfo().get().voters())
+                            .hasSize(3);
+                });
+                StockClients.createTopics(admin, new NewTopic("moved", Map.of(0, List.of(3))));
+                cluster.clients().produce(1, it -> new ProducerRecord<>("moved", "kept"));
+                cluster.eventually(
+                        () -> assertThat(TypedLine.run(cluster.address(1), new byte[0], "topics", "describe", "moved")
+                                        .code())
+                                .isZero());
+                cluster.stop(1);
+                cluster.eventually(() -> {
+                    admin.alterPartitionReassignments(Map.of(
+                                    new TopicPartition("moved", 0),
+                                    Optional.of(new NewPartitionReassignment(List.of(2)))))
+                            .all()
+                            .get();
+                    assertThat(ClusterProcesses.describe(admin, "moved")
+                                    .partitions()
+                                    .getFirst()
+                                    .replicas())
+                            .extracting(it -> it.id())
+                            .containsExactly(2);
+                });
+            }
+            cluster.kill(2);
+            lose(3);
+
+            recoverBoth("1,2", "1");
+            cluster.eventually(() ->
+                    assertThat(cluster.printed(2)).anyMatch(it -> it.contains("would delete its replica of moved-0")));
+            List.of(1, 2).forEach(cluster::kill);
+            recoverBoth("2,1", "2");
+
+            cluster.eventually(() -> assertThat(cluster.clients().readAll("moved", 1))
+                    .extracting(it -> it.value())
+                    .containsExactly("kept"));
+            cluster.eventually(
+                    () -> assertThat(cluster.data(1).resolve("survivor.image")).doesNotExist());
+        }
+    }
+
+    private void recoverBoth(String order, String number) throws IOException {
+        for (int node : List.of(1, 2)) {
+            assertThat(recover(node, "--nodes", order, "--confirm", number)).contains("exit 0");
+        }
+        start(1, 2);
     }
 
     private void start(int... nodes) throws IOException {

@@ -160,6 +160,18 @@ record Plan(
             case CLOCK_STEPS, UNSEEN_CLOCK_STEPS ->
                 plain.with(CLOCK_STEP).with(new Pace(2, 300, 60, 100_000_000, 500_000));
             case HANGING_STORE -> plain.with(Feature.TIERING).with(new Sizes(100_000, 3, Sizes.PLAIN.localRetention));
+            case LOST_MAJORITY -> plain.withNodes(5, random);
+            case LOST_REPLICAS ->
+                new Plan(
+                        scenario,
+                        plain.features,
+                        List.of(),
+                        5,
+                        racks(random),
+                        Syncs.ALWAYS,
+                        1,
+                        Sizes.PLAIN,
+                        plain.pace);
             case REPLACED_SCHEMA_LEADER -> plain.withNodes(5, random).with(Feature.SCHEMAS);
             default -> plain;
         };

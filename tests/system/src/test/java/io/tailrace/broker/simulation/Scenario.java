@@ -59,6 +59,10 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         REASSIGNMENTS,
         /** A leader is demoted, because it has lost the link to a follower. */
         DEMOTED_LEADER,
+        /** Two of three voters lose power. Three other nodes have all replicas. */
+        LOST_MAJORITY,
+        /** The three nodes that have all replicas lose power, and the one that is fenced last stays away. */
+        LOST_REPLICAS,
         /** A machine loses power, and stays away. */
         LOST_NODE,
         /** All machines lose power, and one stays away. */

@@ -91,6 +91,11 @@ public final class Simulation {
                 Situations.inject(scenario.durationMs());
             }
             case CLOCK_STEPS, UNSEEN_CLOCK_STEPS -> stepClocks(scenario.durationMs());
+            case LOST_MAJORITY, LOST_REPLICAS ->
+                await(
+                        "the remaining nodes do not serve",
+                        new JointFailure(cluster, workload, operator)::run,
+                        () -> workload.failingSince(scheduler.nowMs() - MAX_RESUME_MS));
             case HANGING_STORE -> hangStore(scenario.durationMs());
             case REPLACED_SCHEMA_LEADER -> replaceSchemaLeader(scenario.durationMs());
             case ROLLING_RESTART, REASSIGNMENTS, DEMOTED_LEADER ->

@@ -79,6 +79,17 @@ class SimulationTest {
         assertThat(report.counts()).containsKey(scenario.kind().name());
     }
 
+    @Tag("cluster")
+    @ParameterizedTest
+    @EnumSource(names = {"LOST_MAJORITY", "LOST_REPLICAS"})
+    void servesAllClientsAfterAJointFailure(Scenario.Kind kind) {
+        for (long seed = 1; seed <= Long.getLong("tailrace.seeds", 1); seed++) {
+            Report report = SIMULATOR.run(new Scenario(kind, seed, 15_000, Mistake.NONE), directory);
+
+            assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+        }
+    }
+
     static Stream<Scenario> plannedMoves() {
         return LongStream.rangeClosed(1, Long.getLong("tailrace.seeds", 2))
                 .boxed()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.audit;
 
+import io.tailrace.protocol.RepairProtocol;
 import io.tailrace.protocol.TieringReport;
 import java.util.ArrayList;
 import java.util.List;
@@ -364,9 +365,12 @@ final class AdminActs {
     }
 
     private static Act config(byte type, String name, Stream<String> settings, short errorCode) {
-        String kind = type == TieringReport.RESOURCE_TYPE
-                ? "TIERING"
-                : ConfigResource.Type.forId(type).name();
+        String kind =
+                switch (type) {
+                    case TieringReport.RESOURCE_TYPE -> "TIERING";
+                    case RepairProtocol.RESOURCE_TYPE -> "REPLICA";
+                    default -> ConfigResource.Type.forId(type).name();
+                };
         return Act.of(kind, name, settings.collect(Collectors.joining(", ")), errorCode);
     }
 

@@ -18,7 +18,6 @@ import io.tailrace.cluster.metadata.ControllerReply.BrokerRegistered;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;
 import io.tailrace.cluster.metadata.ControllerRequest.RegisterBroker;
 import io.tailrace.cluster.metadata.MetadataLog;
-import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.Context;
@@ -332,7 +331,7 @@ public final class ControlPlane {
         return client;
     }
 
-    public MetadataView images() {
+    public MetadataPublisher images() {
         return images;
     }
 }

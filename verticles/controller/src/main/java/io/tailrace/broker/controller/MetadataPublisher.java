@@ -28,6 +28,7 @@ public final class MetadataPublisher implements MetadataView {
     private final List<Consumer<ClusterImage>> listeners = new CopyOnWriteArrayList<>();
     private final Map<Uuid, String> deletedAtStart = new ConcurrentHashMap<>();
     private volatile boolean isStarting = true;
+    private volatile boolean isLossShared;
     private volatile Optional<MoveProgress> moves = Optional.empty();
     private volatile Supplier<List<Integer>> voters = List::of;
     private volatile Lease lease = () -> true;
@@ -50,6 +51,15 @@ public final class MetadataPublisher implements MetadataView {
 
     void lease(Lease source) {
         lease = source;
+    }
+
+    @Override
+    public boolean isCutOff() {
+        return !isLossShared && lease.isLost();
+    }
+
+    void lossShared(boolean isShared) {
+        isLossShared = isShared;
     }
 
     @Override

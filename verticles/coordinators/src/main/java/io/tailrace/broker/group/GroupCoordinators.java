@@ -4,8 +4,10 @@ package io.tailrace.broker.group;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.BusException;
 import io.tailrace.broker.request.RequestContext;
+import io.tailrace.cluster.bus.ConfirmLeader;
 import io.tailrace.cluster.bus.GroupCall;
 import io.tailrace.cluster.bus.GroupReply;
+import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.group.GroupRequest;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.OffsetRequest;
@@ -74,17 +76,29 @@ public final class GroupCoordinators {
     }
 
     /**
-     * Sends a request to the coordinator of its group. A node that has lost its lease sends members away, because it
-     * would keep answering their heartbeats while its successor expels them.
+     * Sends a request to the coordinator of its group. A node that has lost its lease sends members away unless the
+     * replicas confirm that it leads, because it would keep answering their heartbeats while its successor expels them.
      */
     public Future<GroupReply> ask(GroupRequest request) {
         Optional<TopicImage> topic = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME);
-        if (topic.isEmpty() || topic.get().partitions().isEmpty() || lease.isLost()) {
+        if (topic.isEmpty() || topic.get().partitions().isEmpty()) {
             return NOT_HERE;
         }
         List<PartitionImage> partitions = topic.get().partitions();
         int partition = partitionOf(request.groupId(), partitions.size());
-        return partitions.get(partition).leader() == nodeId ? ask(partition, request) : NOT_HERE;
+        if (partitions.get(partition).leader() != nodeId) {
+            return NOT_HERE;
+        }
+        // An outdated offset would make a consumer go back, so it is not worth even a moment's doubt.
+        boolean isInDoubt = request instanceof OffsetRequest.Fetch
+                ? !lease.isHeld() || partitions.get(partition).handingOver()
+                : lease.isLost();
+        if (!isInDoubt) {
+            return ask(partition, request);
+        }
+        PartitionKey key = PartitionKey.of(topic.get(), partition);
+        return bus.ask(bus.shardOf(key), new ConfirmLeader(key))
+                .transform(leads -> leads.succeeded() && leads.result() ? ask(partition, request) : NOT_HERE);
     }
 
     /** Returns true if the id is this node's. */

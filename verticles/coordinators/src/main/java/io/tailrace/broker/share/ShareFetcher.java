@@ -214,7 +214,7 @@ final class ShareFetcher {
         }
         stopWaitingForMore();
         shares.forEach(share -> share.leave(this));
-        if (handouts.isEmpty() && services.metadata().lease().isLost()) {
+        if (handouts.isEmpty() && services.metadata().isCutOff()) {
             // A successor may have records, and a member looks for it only after an error.
             for (int index = 0; index < shares.size(); index++) {
                 handouts.add(Handout.refused(index, Errors.NOT_LEADER_OR_FOLLOWER));

@@ -367,7 +367,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (state == State.DRAINING) {
             request.context().longPoll().end();
         }
-        if (staleLookups.isExceededBy(request.head().api(), services.apis())) {
+        if (staleLookups.isExceededBy(request.head().api(), parsed.data(), services.apis())) {
             close(here.channel());
             finished(here, request, Responses.none());
             return;

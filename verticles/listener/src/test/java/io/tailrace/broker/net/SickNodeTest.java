@@ -9,11 +9,16 @@ import io.tailrace.broker.request.RequestContext;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -52,7 +57,20 @@ class SickNodeTest {
         }
     }
 
-    private final ListenerFixture node = ListenerFixture.start(new MetadataApi(), new NoProducerIds());
+    private record Fixed(ApiKeys key, ApiMessage response) implements KafkaApi<ApiMessage> {
+        @Override
+        public Future<ApiMessage> handle(RequestContext context, ApiMessage request) {
+            return Future.succeededFuture(response);
+        }
+    }
+
+    private final ListenerFixture node = ListenerFixture.start(
+            new MetadataApi(),
+            new NoProducerIds(),
+            new Fixed(ApiKeys.DESCRIBE_CLUSTER, new DescribeClusterResponseData()),
+            new Fixed(
+                    ApiKeys.UNREGISTER_BROKER,
+                    new UnregisterBrokerResponseData().setErrorCode(Errors.NOT_CONTROLLER.code())));
 
     @AfterEach
     void stop() {
@@ -91,6 +109,37 @@ class SickNodeTest {
 
         node.nodeState = NodeState.STALE;
         client.send(ApiKeys.INIT_PRODUCER_ID, (short) 4, 8, request);
+
+        assertThat(client.isHungUpOn()).isTrue();
+    }
+
+    @Test
+    void keepsItsClientsIfNoOtherNodeKnowsMore() throws IOException {
+        node.nodeState = NodeState.WITHOUT_CONTROLLER;
+
+        askForLeaders(node.connect(), 10);
+    }
+
+    @Test
+    void disconnectsAnAdminClientThatPollsAStaleNode() throws IOException {
+        RawClient client = node.connect();
+        node.nodeState = NodeState.STALE;
+        for (int id = 0; id < 3; id++) {
+            client.send(ApiKeys.DESCRIBE_CLUSTER, (short) 0, id, new DescribeClusterRequestData());
+            assertThat(client.receive().getInt()).isEqualTo(id);
+        }
+
+        client.send(ApiKeys.DESCRIBE_CLUSTER, (short) 0, 3, new DescribeClusterRequestData());
+
+        assertThat(client.isHungUpOn()).isTrue();
+    }
+
+    @Test
+    void disconnectsAnAdminClientThatWouldNotRetryElsewhere() throws IOException {
+        RawClient client = node.connect();
+        node.nodeState = NodeState.STALE;
+
+        client.send(ApiKeys.UNREGISTER_BROKER, (short) 0, 0, new UnregisterBrokerRequestData());
 
         assertThat(client.isHungUpOn()).isTrue();
     }

@@ -68,6 +68,7 @@ final class Cleanables {
             return new SwapInCleaned.Reply(false);
         }
         PartitionLog log = partition.log();
+        partition.coverage().expiredDeletionsBelow(request.expiredEnd());
         try {
             boolean taken = log.takeIn(request.claim(), request.cleaned());
             if (taken && request.cleanedTo().isPresent()) {

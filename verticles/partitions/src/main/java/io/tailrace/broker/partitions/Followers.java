@@ -95,6 +95,9 @@ final class Followers {
             return new FollowerEvent.Unanswered(position);
         }
         FollowerReplica follower = partition.follower();
+        if (!partition.isCompacted()) {
+            partition.coverage().copiesUnchecked();
+        }
         boolean isJudged = partition.isCompacted()
                 && answer.error() == Errors.NONE
                 && answer.diverging() == null
@@ -102,7 +105,12 @@ final class Followers {
         Coverage.Copy copy = isJudged
                 ? partition
                         .coverage()
-                        .onResponse(position, answer.highWatermark(), firstGap(position), follower.askedMs(), nowMs)
+                        .onResponse(
+                                position,
+                                answer.highWatermark(),
+                                answer.hasAllDeletions() ? Coverage.NONE : firstGap(position),
+                                follower.askedMs(),
+                                nowMs)
                 : Coverage.Copy.APPEND;
         return switch (copy) {
             case APPEND -> new FollowerEvent.Answered(position, answer);

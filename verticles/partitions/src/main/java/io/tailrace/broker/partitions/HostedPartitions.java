@@ -17,6 +17,8 @@ import io.tailrace.cluster.replication.ReplicaRoles;
 import io.tailrace.cluster.replication.ReplicaSet;
 import io.tailrace.cluster.replication.RoleEffect;
 import io.tailrace.cluster.replication.RoleEvent;
+import io.tailrace.cluster.replication.Witnesses;
+import io.tailrace.log.LogConfig;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.disk.StorageException;
@@ -186,6 +188,28 @@ final class HostedPartitions {
      */
     Errors absence(PartitionKey key, int leaderEpoch) {
         return roles.absence(id(key), leaderEpoch);
+    }
+
+    /** Returns true if this node leads the partition as far as it knows, and has not resigned. */
+    boolean leads(PartitionKey key) {
+        HostedPartition hosted = byKey.get(key);
+        return hosted == null
+                ? absence(key, -1) == Errors.NONE
+                : hosted.leader().isLeading() && !hosted.leader().isResigning();
+    }
+
+    /** Returns the {@link Witnesses} of a partition that this node {@link #leads}. */
+    List<Integer> witnesses(PartitionKey key) {
+        ClusterImage image = roles.image();
+        TopicImage topic = image.topic(key.topicId()).orElseThrow();
+        HostedPartition hosted = byKey.get(key);
+        LogConfig.ReplicationConfig config = configs.of(image, topic).replication();
+        return Witnesses.of(
+                topic.partitions().get(key.partition()),
+                node -> hosted != null && hosted.leader().isInSync(node),
+                config.minInSyncReplicas(),
+                config.uncleanElection(),
+                image.brokers().size());
     }
 
     /** Returns the partition's leader epoch in the image, or -1. */

@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,7 @@ final class LeaderHost {
     private final LogMetrics meters;
     private final ProducerOrder order;
     private final Lease lease;
+    private final Confirmations confirmations;
 
     /** The clock of the leaders' machines. A follower does not lag for the time in which this shard was blocked. */
     private final RunningClock clock = new RunningClock(Housekeeping.CLEAN_UP_MS, SteadyClock.nowMs());
@@ -71,7 +73,9 @@ final class LeaderHost {
             IsrProposals proposals,
             ReplicaWindows windows,
             LogMetrics meters,
-            Lease lease) {
+            Lease lease,
+            Confirmations confirmations) {
+        this.confirmations = confirmations;
         this.order = new ProducerOrder(lease);
         this.lease = lease;
         this.windows = windows;
@@ -370,21 +374,25 @@ final class LeaderHost {
             }
         }
 
-        /** Sends the producer away if the lease is lost, and acknowledges acks=1 if it has returned. */
+        /** Asks the witnesses if the lease is lost, and acknowledges acks=1 if it has returned. */
         private void checkLease(long nowMs) {
-            boolean isLost = lease.isLost();
-            for (Ticket ticket : tickets) {
-                if (ticket != null) {
-                    step(
-                            ticket.partition,
-                            isLost
-                                    ? new LeaderEvent.Abandoned<>(ticket)
-                                    : new LeaderEvent.LeaseChanged<>(lease.coversUncommitted()),
-                            nowMs);
-                }
+            List<Ticket> all = Arrays.stream(tickets).filter(Objects::nonNull).toList();
+            if (confirmations.mustAwait()) {
+                confirmations.await(
+                        all.stream().map(it -> it.partition.key()).toList(), () -> all.forEach(this::abandonIfInVain));
+            } else {
+                all.forEach(it -> step(it.partition, new LeaderEvent.LeaseChanged<>(lease.coversUncommitted()), nowMs));
             }
             if (waiting) {
                 scheduleCheck(nowMs);
+            }
+        }
+
+        /** A stored append keeps waiting while this leader can still commit it, because its retry would be stored again. */
+        private void abandonIfInVain(Ticket ticket) {
+            if (!confirmations.isAssured(ticket.partition.key())
+                    || !ticket.partition.leader().canCommit()) {
+                step(ticket.partition, new LeaderEvent.Abandoned<>(ticket), SteadyClock.nowMs());
             }
         }
 

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
@@ -35,8 +36,11 @@ final class Lookups {
     private final HostedPartitions partitions;
     private final LogDirectories directories;
     private final Lease lease;
+    private final Predicate<PartitionKey> isAssured;
 
-    Lookups(HostedPartitions partitions, LogDirectories directories, Lease lease) {
+    /** @param isAssured see {@link Confirmations#isAssured} */
+    Lookups(HostedPartitions partitions, LogDirectories directories, Lease lease, Predicate<PartitionKey> isAssured) {
+        this.isAssured = isAssured;
         this.lease = lease;
         this.partitions = partitions;
         this.directories = directories;
@@ -84,7 +88,7 @@ final class Lookups {
         if (absence != Errors.NONE) {
             return ListOffsets.Result.refused(absence);
         }
-        if (!isEarliest(timestamp) && !lease.isHeld()) {
+        if (!isEarliest(timestamp) && !isAssured.test(part.partition())) {
             return ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE); // a successor may have records
         }
         return isEarliest(timestamp) || timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
@@ -124,7 +128,7 @@ final class Lookups {
                     case READ_COMMITTED -> log.lastStableOffset(highWatermark);
                 };
         int epoch = partition.leader().leaderEpoch();
-        boolean knowsEnd = partition.coverage().knowsEnd(lease.isHeld());
+        boolean knowsEnd = partition.coverage().knowsEnd(isAssured.test(partition.key()));
         if (isolation != Isolation.LOG_END && !isEarliest(timestamp) && !knowsEnd) {
             // A new leader's high watermark may still be too low (KIP-207), and so may that of a replaced leader.
             return ListOffsets.Result.refused(

@@ -3,6 +3,7 @@ package io.tailrace.broker.partitions;
 
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.RemoteLog;
@@ -18,6 +19,7 @@ import io.tailrace.protocol.time.SteadyClock;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -36,19 +38,27 @@ final class PartitionReader {
     private static final ReadVerdict LOST = new ReadVerdict.Refused(Errors.CORRUPT_MESSAGE);
 
     private final Lease lease;
+    private final Predicate<PartitionKey> isAssured;
     private final boolean followersServe;
     private final ShardLog shardLog;
     private final ReplicaWindows windows;
     private final SmallReads smallReads = new SmallReads();
 
     /**
+     * @param isAssured see {@link Confirmations#isAssured}
      * @param followersServe true if consumers read from followers, so that the leader must track the high watermark
      *     that it has sent to each follower
      */
-    PartitionReader(ShardLog shardLog, Lease lease, boolean followersServe, ReplicaWindows windows) {
+    PartitionReader(
+            ShardLog shardLog,
+            Lease lease,
+            Predicate<PartitionKey> isAssured,
+            boolean followersServe,
+            ReplicaWindows windows) {
         this.windows = windows;
         this.shardLog = shardLog;
         this.lease = lease;
+        this.isAssured = isAssured;
         this.followersServe = followersServe;
     }
 
@@ -139,17 +149,18 @@ final class PartitionReader {
         // before the records were replicated.
         return part.fetchOffset() <= log.logEndOffset() || follows
                 ? ReadVerdict.Served.FROM_THE_LOG
-                : beyondTheEnd(request.follower() != null);
+                : beyondTheEnd(request.follower() != null
+                        || (isAssured.test(partition.key())
+                                && !partition.leader().isResigning()));
     }
 
     /**
      * Returns the error for a fetch beyond the log end. OFFSET_OUT_OF_RANGE makes a consumer reset its position, and
-     * perhaps commit that. So a consumer gets it only if this node is in contact with the controller. Otherwise a newer
+     * perhaps commit that. So a consumer gets it only if this node cannot have been replaced. Otherwise a newer
      * leader may have that offset, and the consumer gets NOT_LEADER_OR_FOLLOWER.
      */
-    private ReadVerdict beyondTheEnd(boolean isReplica) {
-        return new ReadVerdict.Refused(
-                isReplica || lease.isHeld() ? Errors.OFFSET_OUT_OF_RANGE : Errors.NOT_LEADER_OR_FOLLOWER);
+    private static ReadVerdict beyondTheEnd(boolean isCertain) {
+        return new ReadVerdict.Refused(isCertain ? Errors.OFFSET_OUT_OF_RANGE : Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
     /**
@@ -164,7 +175,9 @@ final class PartitionReader {
         if (part.fetchOffset() < 0) {
             return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
         }
-        return part.fetchOffset() == 0 ? ReadVerdict.Served.WITHOUT_A_LOG : beyondTheEnd(false);
+        return part.fetchOffset() == 0
+                ? ReadVerdict.Served.WITHOUT_A_LOG
+                : beyondTheEnd(isAssured.test(part.partition()));
     }
 
     /** Estimates the bytes that the reader can get from the partition, up to its limit. */
@@ -234,17 +247,17 @@ final class PartitionReader {
                     isRemote && downloads.hasFailed(i) ? (downloads.isLost(i) ? LOST : OFFLINE) : verdicts[i];
             boolean isPostponed = postponed.get(i) || (isRemote && remote == null);
             results[i] = partition == null
-                    ? withoutLog(request, verdict)
+                    ? withoutLog(request, request.parts().get(i), verdict)
                     : read(partition, request.parts().get(i), request, verdict, isPostponed, remote);
         }
         return new Read.Reply(Arrays.asList(results), request.isInSession() ? request.parts() : List.of());
     }
 
-    private Read.Result withoutLog(Read request, ReadVerdict verdict) {
+    private Read.Result withoutLog(Read request, Read.Part part, ReadVerdict verdict) {
         if (verdict instanceof ReadVerdict.Refused refused) {
             return Read.Result.refused(refused.error());
         }
-        return request.isolation() == Isolation.LOG_END || lease.isHeld()
+        return request.isolation() == Isolation.LOG_END || isAssured.test(part.partition())
                 ? Read.Result.nothing(0, 0, 0, request.isolation() == Isolation.READ_COMMITTED)
                 : withoutLease(request);
     }
@@ -268,11 +281,18 @@ final class PartitionReader {
     private Read.Result vouched(HostedPartition partition, Read.Part part, Read request, Read.Result result) {
         Coverage coverage = partition.coverage();
         if (request.isolation() == Isolation.LOG_END) {
-            boolean isLacking = request.follower() != null && partition.isCompacted() && coverage.lacksRecords();
-            return isLacking && !result.records().isEmpty() ? result.withEnds(-1, -1) : result;
+            if (request.follower() == null
+                    || !partition.isCompacted()
+                    || result.records().isEmpty()) {
+                return result;
+            }
+            if (coverage.lacksRecords()) {
+                return result.withEnds(-1, -1);
+            }
+            return coverage.hasAllDeletionsFrom(part.fetchOffset()) ? result.withAllDeletions() : result;
         }
         boolean isLeading = partition.leader().isLeading();
-        boolean hasLease = lease.isHeld();
+        boolean hasLease = isAssured.test(partition.key());
         // The node's own readers ask the leader about the end anyway.
         if (result.error() != Errors.NONE || coverage.knowsEnd(hasLease) || !(isLeading || request.isKafkaConsumer())) {
             return result;

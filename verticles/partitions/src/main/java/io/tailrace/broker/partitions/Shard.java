@@ -13,6 +13,7 @@ import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.CancelAppends;
 import io.tailrace.cluster.bus.CompareLogs;
+import io.tailrace.cluster.bus.ConfirmLeader;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.DescribeProducers;
@@ -22,6 +23,7 @@ import io.tailrace.cluster.bus.FindEpochEnds;
 import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.cluster.bus.FollowerTurn;
 import io.tailrace.cluster.bus.FoundCorrupt;
+import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.MoveLogs;
@@ -46,6 +48,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.MessageConsumer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -78,6 +81,7 @@ final class Shard implements ReadPipeline.Host {
     private final RecentWrites recent = new RecentWrites();
     private final NodeChannel<CompareLogs, CompareLogs.Reply> replicas;
     private final LogComparisons comparisons;
+    private final Confirmations confirmations;
     private final ShardLog shardLog;
     private final DeadlineWheel deadlines;
     private final Reads reads;
@@ -129,14 +133,17 @@ final class Shard implements ReadPipeline.Host {
         shardLog = openLogs(shard, settings, deps, nowMs);
         deadlines = new DeadlineWheel(nowMs);
         ReplicaWindows windows = new ReplicaWindows(settings.nodeId(), settings.replicaLagMaxMs());
-        PartitionReader reader = new PartitionReader(shardLog, deps.lease(), settings.followersServe(), windows);
+        confirmations = new Confirmations(vertx, deps, this::partitions, this::endTurn);
+        PartitionReader reader = new PartitionReader(
+                shardLog, deps.lease(), confirmations::isAssured, settings.followersServe(), windows);
         TouchedPartitions touched = new TouchedPartitions(recent);
         PageLoader loader = new PageLoader(shard, new SyncPriority(deps.meters()));
         RemoteReads remote = new RemoteReads(context, deps.remoteStore());
         pipeline = new ReadPipeline(context, replies, reader, recent, loader, remote, this);
         parked = new ParkedReads(replies, deadlines, pipeline, settings.followersServe());
         proposals = new IsrProposals(context, deps.controller(), settings.nodeId());
-        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters(), deps.lease());
+        leaders = new LeaderHost(
+                replies, deadlines, touched, parked, proposals, windows, deps.meters(), deps.lease(), confirmations);
         reads = new Reads(replies, leaders, parked, reader, windows, settings.followersServe());
         failures = new FailureReports(context, deps.controller(), settings.nodeId(), deps.onCorruption());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, settings.followersServe());
@@ -148,7 +155,7 @@ final class Shard implements ReadPipeline.Host {
         partitions = new HostedPartitions(shard, settings, deps, shardLog, leaders, followers, parked, comparisons);
         backPressure = new BackPressure(windows, leaders, partitions, deps.meters());
         cleanables = new Cleanables(partitions);
-        lookups = new Lookups(partitions, deps.directories(), deps.lease());
+        lookups = new Lookups(partitions, deps.directories(), deps.lease(), confirmations::isAssured);
         offsets = new OffsetLookups(pipeline, deadlines, partitions, lookups);
         deletions = new Deletions(replies, deadlines, leaders, deps.controller());
         commit = new GroupCommit(
@@ -210,6 +217,10 @@ final class Shard implements ReadPipeline.Host {
     @Override
     public @Nullable HostedPartition find(PartitionKey partition) {
         return partitions.find(partition, readClocks());
+    }
+
+    private HostedPartitions partitions() {
+        return partitions;
     }
 
     private void leadAfterComparison(HostedPartition partition, ReplicaSet replicaSet) {
@@ -287,16 +298,10 @@ final class Shard implements ReadPipeline.Host {
         for (int left = queue.size(); left > 0 && (isFirst || !isCrowded()); left--) {
             isFirst = false;
             Call<LogRequest<?>> call = queue.remove();
-            try {
-                take(call, nowMs);
-            } catch (RuntimeException | AssertionError bug) {
-                LOG.error(
-                        "shard={}: cannot go on after {}",
-                        shard,
-                        call.request().getClass().getSimpleName(),
-                        bug);
-                replies.fail(call, bug);
-                deps.onBroken().accept(bug);
+            if (dependsOnLease(call.request()) && confirmations.mustAwait()) {
+                confirmations.await(partitionsOf(call.request()), () -> takeOrStop(call, readClocks()));
+            } else {
+                takeOrStop(call, nowMs);
             }
         }
         endTurn(nowMs);
@@ -322,6 +327,37 @@ final class Shard implements ReadPipeline.Host {
         }
     }
 
+    private static boolean dependsOnLease(LogRequest<?> request) {
+        return switch (request) {
+            case Read read -> read.follower() == null;
+            case ListOffsets list -> list.isolation() != Isolation.LOG_END;
+            default -> request instanceof ConfirmLeader;
+        };
+    }
+
+    private static List<PartitionKey> partitionsOf(LogRequest<?> request) {
+        return switch (request) {
+            case Read read -> read.parts().stream().map(Read.Part::partition).toList();
+            case ListOffsets list ->
+                list.parts().stream().map(ListOffsets.Part::partition).toList();
+            default -> List.of(((ConfirmLeader) request).partition());
+        };
+    }
+
+    private void takeOrStop(Call<LogRequest<?>> call, long nowMs) {
+        try {
+            take(call, nowMs);
+        } catch (RuntimeException | AssertionError bug) {
+            LOG.error(
+                    "shard={}: cannot go on after {}",
+                    shard,
+                    call.request().getClass().getSimpleName(),
+                    bug);
+            replies.fail(call, bug);
+            deps.onBroken().accept(bug);
+        }
+    }
+
     private void take(Call<LogRequest<?>> call, long nowMs) {
         switch (call.request()) {
             case Append append -> backPressure.onAppend(call, append, nowMs);
@@ -333,6 +369,8 @@ final class Shard implements ReadPipeline.Host {
                 pipeline.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, readClocks()));
             case FindEpochEnds end -> replies.reply(call, lookups.epochEnd(end, nowMs));
             case CompareLogs compare -> replies.reply(call, ComparedLogs.compare(compare, partitions));
+            case ConfirmLeader it ->
+                replies.reply(call, partitions.leads(it.partition()) && confirmations.isAssured(it.partition()));
             case DeleteRecords delete -> deletions.onDelete(call, delete, partitions, nowMs);
             case DescribeProducers describe -> replies.reply(call, lookups.describeProducers(describe, nowMs));
             case FollowerTurn turn -> followers.onTurn(call, turn, partitions, nowMs);
@@ -371,6 +409,7 @@ final class Shard implements ReadPipeline.Host {
         commit.endTurn(queue.isEmpty() && backPressure.isEmpty() && !followers.isPipelining(), nowMs, this::afterSync);
 
         // 2. Queue all replies that this write or the last sync has made possible.
+        confirmations.flush();
         deletions.check(); // may raise a log start offset, which the parked fetches of followers must get
         parked.endTurn();
         leaders.answerUnacknowledged();
@@ -458,6 +497,7 @@ final class Shard implements ReadPipeline.Host {
         Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
         return Future.all(silent, otherNodes == null ? silent : otherNodes.unregister())
                 .compose(unregistered -> {
+                    confirmations.close();
                     turn();
                     backPressure.flush(readClocks());
                     endTurn(readClocks());

@@ -302,7 +302,8 @@ public final class ReplicaServerVerticle extends VerticleBase {
                         result.highWatermark(),
                         result.logStartOffset(),
                         diverging == null ? null : new EpochEnd(diverging.epoch(), diverging.endOffset()),
-                        result.records().isEmpty() ? -1 : result.records().baseOffset()),
+                        result.records().isEmpty() ? -1 : result.records().baseOffset(),
+                        result.hasAllDeletions()),
                 records);
     }
 

@@ -149,7 +149,7 @@ class HostedPartitionTest {
                     new ByteBudget(1000),
                     List.of(new Read.Part(key, 0, 1000, -1, -1)));
 
-            Read.Reply reply = new PartitionReader(shard, () -> true, false, new ReplicaWindows(1, 30_000))
+            Read.Reply reply = new PartitionReader(shard, () -> true, any -> true, false, new ReplicaWindows(1, 30_000))
                     .read(
                             read,
                             new HostedPartition[] {partition},

@@ -221,7 +221,7 @@ class RemovedSegmentsTest {
         List<Read.Part> parts = List.of(new Read.Part(partition.key(), offset, 1000, -1, -1));
         Read read = new Read(
                 Isolation.LOG_END, 0, new ReadGate(1), new ByteBudget(1000), parts, follower, false, false, false);
-        Read.Result result = new PartitionReader(shard, () -> true, false, new ReplicaWindows(1, 30_000))
+        Read.Result result = new PartitionReader(shard, () -> true, any -> true, false, new ReplicaWindows(1, 30_000))
                 .read(
                         read,
                         new HostedPartition[] {partition},

@@ -3,6 +3,7 @@ package io.tailrace.broker.registry;
 
 import io.tailrace.broker.bus.BusException;
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.ConfirmLeader;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
@@ -130,10 +131,16 @@ final class SchemaWriter {
     }
 
     private Future<WriteOutcome> commit(Change change, int leaderEpoch, RegistryDecision decision, long endOffset) {
-        if (decision.records().isEmpty() && !deps.lease().isHeld()) {
+        if (decision.records().isEmpty()) {
             // Without an append, nothing would show that this leader has been replaced.
-            return Future.succeededFuture(WriteOutcome.failed(
-                    RegistryError.NO_LEADER, "Node " + deps.nodeId() + " has lost contact with the controller", true));
+            return askOwnShard(new ConfirmLeader(tail.partition()))
+                    .otherwise(false)
+                    .map(leads -> leads
+                            ? new WriteOutcome(decision.response(), endOffset, false)
+                            : WriteOutcome.failed(
+                                    RegistryError.NO_LEADER,
+                                    "Node " + deps.nodeId() + " may no longer lead " + RegistryRecord.TOPIC,
+                                    true));
         }
         Future<WriteOutcome> outcome = Future.succeededFuture(new WriteOutcome(decision.response(), endOffset, false));
         for (List<RegistryRecord> batch : SchemaBatches.split(decision.records())) {

@@ -46,6 +46,11 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
             return Set.of(AclOperation.DESCRIBE_CONFIGS);
         }
 
+        /** Returns the operations on the cluster that a command needs, all of them. */
+        default List<AclOperation> commandOperations() {
+            return List.of(AclOperation.ALTER_CONFIGS, AclOperation.ALTER);
+        }
+
         /** @param isFromNode whether another node has passed the request on */
         Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode);
 
@@ -75,7 +80,7 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
                 && it.resources().size() == 1
                 && it.resources().iterator().next().resourceType() == resource.type()) {
             Permissions sender = new Permissions(authorizer, context);
-            return sender.onCluster(AclOperation.ALTER_CONFIGS) && sender.onCluster(AclOperation.ALTER)
+            return resource.commandOperations().stream().allMatch(sender::onCluster)
                     ? resource.command(it, isFromNode(context))
                     : Future.succeededFuture(reported(it, denied));
         }

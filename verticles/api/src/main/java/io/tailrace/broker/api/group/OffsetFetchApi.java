@@ -10,7 +10,6 @@ import io.tailrace.cluster.group.OffsetRequest;
 import io.tailrace.cluster.group.OffsetRequest.Fetched;
 import io.tailrace.cluster.group.OffsetRequest.FetchedOffset;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
@@ -45,7 +44,7 @@ import org.apache.kafka.common.resource.ResourceType;
  * the controller may have been replaced, and returns NOT_COORDINATOR. Offsets of an earlier topic with the same name
  * are not returned.
  */
-public record OffsetFetchApi(GroupCoordinators groups, MetadataView metadata, Authorizer authorizer, Lease lease)
+public record OffsetFetchApi(GroupCoordinators groups, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<OffsetFetchRequestData> {
 
     private static final int FIRST_WITH_TOPIC_IDS = 10;
@@ -100,9 +99,7 @@ public record OffsetFetchApi(GroupCoordinators groups, MetadataView metadata, Au
         if (!authorizer.allows(context, AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId())) {
             return Future.succeededFuture(refused(context, group, Errors.GROUP_AUTHORIZATION_FAILED));
         }
-        if (!lease.isHeld()) {
-            return Future.succeededFuture(refused(context, group, Errors.NOT_COORDINATOR));
-        }
+
         ClusterImage image = metadata.image();
         List<TopicPartition> wanted = group.topics() == null ? null : new ArrayList<>();
         List<OffsetFetchResponseTopics> waiting = new ArrayList<>();

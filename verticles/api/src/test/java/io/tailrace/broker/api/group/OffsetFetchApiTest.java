@@ -81,8 +81,7 @@ final class OffsetFetchApiTest {
         return new OffsetFetchApi(
                 new GroupCoordinators(bus, controller, ControllerAtHand.NODE, () -> true),
                 controller,
-                Authorizer.allowAll(),
-                () -> true);
+                Authorizer.allowAll());
     }
 
     private static long offset(OffsetFetchApi api) throws Exception {

@@ -204,7 +204,8 @@ public final class CleanerVerticle extends VerticleBase {
                 partition,
                 chosen.claimed().claim(),
                 replacements.get(index),
-                isLast ? OptionalLong.of(result.cleanedTo()) : OptionalLong.empty());
+                isLast ? OptionalLong.of(result.cleanedTo()) : OptionalLong.empty(),
+                result.expiredEnd());
         pending.await(bus.ask(bus.shardOf(partition), cleaned)).onComplete(answered -> {
             if (answered.failed() || !answered.result().taken()) {
                 discard(chosen.claimed().plan(), result, index);
