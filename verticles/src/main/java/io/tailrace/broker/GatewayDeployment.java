@@ -42,7 +42,7 @@ import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.presence.Audience;
-import io.tailrace.gateway.presence.Signals;
+import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.subscription.EndUsers;
@@ -153,7 +153,7 @@ final class GatewayDeployment {
         EndUsers users = new EndUsers(
                 revocations,
                 new UserRates(),
-                new Signals(vertx, nodeId, metadata),
+                Presence.of(vertx, nodeId, metadata).signals(),
                 new Audience(vertx, nodeId, metadata));
         GatewayDependencies deps = new GatewayDependencies(
                 logs,

@@ -392,6 +392,20 @@ final class GatewayClusterIT {
     }
 
     @Test
+    void signalsReachAWatcherAtAnotherNodeFromItsFirstListOn() throws Exception {
+        create("signalled", 1, 1);
+        try (Socket sender = greeted(1);
+                Socket watcher = greeted(2)) {
+            TokenIssuer.send(watcher, "{'type':'watch','id':1,'topic':'signalled','key':'k','signals':true}");
+            watcher.next("present");
+            TokenIssuer.send(sender, "{'type':'send','topic':'signalled','key':'other','data':{}}");
+            TokenIssuer.send(sender, "{'type':'send','topic':'signalled','key':'k','data':{}}");
+
+            assertThat(watcher.next("signal").getString("key")).isEqualTo("k");
+        }
+    }
+
+    @Test
     void followsALeaderThatMovesWithoutGapOrDuplicate() throws Exception {
         create("moving", 1, 3);
         int leader;

@@ -13,7 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which subscribers are present in each room (a topic, or one key of it), and to which nodes they are connected.
+ * Tracks which subscribers of nodes before 0.6.0 are present in each room (a topic, or one key of it), and to which nodes they are connected.
  * A client that reconnects to another node is briefly listed at both, so it never appears to leave.
  *
  * <p>It does no I/O, and is not thread-safe.
@@ -99,11 +99,6 @@ final class Attendance {
     /** Returns the ids of the members that are connected to a node. */
     Set<String> at(int node) {
         return Set.copyOf(atNode.getOrDefault(node, Set.of()));
-    }
-
-    /** Returns the nodes to which any members are connected. */
-    Set<Integer> nodes() {
-        return Set.copyOf(atNode.keySet());
     }
 
     @Nullable

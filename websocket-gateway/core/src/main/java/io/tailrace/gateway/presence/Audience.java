@@ -150,8 +150,6 @@ public final class Audience {
 
     /** Returns the number of members in the presence lists of a topic, on all nodes. */
     public Future<Integer> present(Uuid topicId) {
-        return Presence.of(vertx, nodeId, metadata)
-                .list(new Room(topicId, null), 1)
-                .map(list -> list.members().size() + list.more());
+        return Presence.of(vertx, nodeId, metadata).count(new Room(topicId, null));
     }
 }

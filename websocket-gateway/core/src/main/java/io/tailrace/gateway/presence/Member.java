@@ -21,11 +21,6 @@ public record Member(String id, Room room, String user, String name, String data
 
     /** Returns the estimated heap size. */
     int heapBytes() {
-        return OVERHEAD_BYTES
-                + id.length()
-                + user.length()
-                + name.length()
-                + data.length()
-                + (room.key() == null ? 0 : room.key().remaining());
+        return OVERHEAD_BYTES + id.length() + user.length() + name.length() + data.length() + room.keyBytes();
     }
 }

@@ -36,9 +36,10 @@ public final class MemberList {
     /**
      * The difference between two presence lists. A member whose data has changed counts as joined.
      *
+     * @param before the members of the earlier list. That list itself would keep all lists before it in memory
      * @param left the ids of the members that have left
      */
-    public record Changes(MemberList before, List<Member> joined, List<String> left) {
+    public record Changes(List<Member> before, List<Member> joined, List<String> left) {
 
         public boolean isEmpty() {
             return joined.isEmpty() && left.isEmpty();
@@ -54,10 +55,15 @@ public final class MemberList {
         return more;
     }
 
+    /** Returns the number of all members in the room. */
+    int size() {
+        return members.size() + more;
+    }
+
     /** Returns the changes from an earlier list to this one. */
     public Changes since(MemberList before) {
         Changes known = last;
-        if (known != null && known.before == before) {
+        if (known != null && known.before == before.members) {
             return known;
         }
         Map<String, Member> old = byId(before);
@@ -65,7 +71,7 @@ public final class MemberList {
         List<Member> joined = new ArrayList<>(members);
         joined.removeIf(member -> member.equals(old.get(member.id())));
         Changes changes = new Changes(
-                before,
+                before.members,
                 joined,
                 before.members.stream()
                         .map(Member::id)

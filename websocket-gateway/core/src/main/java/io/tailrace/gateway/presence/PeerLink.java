@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the changes of this node's presence members to one other node, with one message in flight at a time. Belongs to
+ * Sends the changes of this node's presence members to one node before 0.6.0, with one message in flight at a time. Belongs to
  * one event loop.
  */
 final class PeerLink {

@@ -49,7 +49,7 @@ final class PeerMembers {
                 .put("since", member.sinceMs());
     }
 
-    private static Member member(JsonObject json) {
+    static Member member(JsonObject json) {
         String key = json.getString("key");
         return new Member(
                 json.getString("id"),

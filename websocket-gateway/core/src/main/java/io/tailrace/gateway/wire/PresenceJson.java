@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Validates the JSON object that a client or its token shows to others in presence lists. Its size is limited, because
- * each node keeps the objects of all subscribers.
+ * each node that watches a room keeps the objects of its members.
  */
 public final class PresenceJson {
 

@@ -9,6 +9,7 @@ import io.tailrace.gateway.presence.MemberList;
 import io.tailrace.gateway.presence.Room;
 import io.tailrace.gateway.websocket.SocketPresence;
 import io.tailrace.gateway.wire.ServerFrames;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -45,9 +46,12 @@ record PresenceResource(LoopDependencies shared) {
             Answers.error(ctx.response(), found.error(), found.text());
             return;
         }
-        LargeAnswer.send(ctx, HEAP_BYTES, LargeAnswer.JSON, () -> shared.presence()
-                .list(room, MemberList.LISTED)
-                .map(PresenceResource::json));
+        // The list may wait for other nodes, so the memory is reserved only afterwards.
+        shared.presence()
+                .list(room)
+                .onSuccess(list ->
+                        LargeAnswer.send(ctx, HEAP_BYTES, LargeAnswer.JSON, () -> Future.succeededFuture(json(list))))
+                .onFailure(ctx::fail);
     }
 
     private static Buffer json(MemberList list) {

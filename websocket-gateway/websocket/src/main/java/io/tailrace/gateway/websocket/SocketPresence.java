@@ -233,12 +233,7 @@ public final class SocketPresence {
             refuse(frame.id(), ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
             return;
         }
-        Watch watch = new Watch(frame, room, memory);
-        watches.put(frame.id(), watch);
-        shared.presence().watch(room, shared.context(), watch);
-        if (frame.signals()) {
-            shared.loop().users().signals().listen(room, watch.listener);
-        }
+        watches.put(frame.id(), new Watch(frame, room, memory));
     }
 
     /**
@@ -275,8 +270,7 @@ public final class SocketPresence {
         Watch watch = watches.remove(id);
         if (watch != null) {
             watch.memory.close();
-            shared.presence().unwatch(watch.room, shared.context(), watch);
-            shared.loop().users().signals().remove(watch.room, watch.listener);
+            watch.end.run();
         }
     }
 
@@ -327,13 +321,16 @@ public final class SocketPresence {
         private final Room room;
         private @Nullable MemberList sentList;
         private @Nullable MemberList newest;
-        private final Signals.Listener listener =
-                new Signals.Listener(shared.context(), SocketPresence.this, this::onSignal);
+        private final Runnable end;
 
         Watch(ClientFrame.Watch frame, Room room, Reservation memory) {
             this.memory = memory;
             this.frame = frame;
             this.room = room;
+            Signals.Listener listener = frame.signals()
+                    ? new Signals.Listener(shared.context(), SocketPresence.this, this::onSignal)
+                    : null;
+            this.end = shared.presence().watch(room, shared.context(), this, listener);
         }
 
         @Override
