@@ -8,5 +8,5 @@ export function fromBase64Url(text) {
 
 /** @param {Iterable<number>} bytes */
 export function toBase64Url(bytes) {
-  return btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');
+  return btoa(Array.from(bytes, (it) => String.fromCharCode(it)).join('')).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');
 }

@@ -7,7 +7,7 @@ import { checkFrame } from './options.js';
 import { Pager } from './pager.js';
 import { Reader } from './reader.js';
 import { Received } from './record.js';
-import { tokenAfter } from './resume-token.js';
+import { compactTokens, expandToken, tokenAfter } from './resume-token.js';
 
 /**
  * Returns a "sub" frame with the options that select records.
@@ -121,18 +121,23 @@ export class Subscription extends Reader {
   /** The frame that opens this subscription, or opens it again behind the last record received. */
   frame() {
     let from = this.#options.from ?? 'latest';
+    const compact = this.#link.has('compact') && !this.#options.group;
     if (this.#options.group) {
       // As a new member, it gets uncommitted records again, unless another member does.
       this.#queue = [];
       this.#next.clear();
       this.#revoked = [];
-    } else if (this.#received.size > 0) from = { tokens: [...this.#received.values()] };
+    } else if (this.#received.size > 0) {
+      const tokens = [...this.#received.values()];
+      from = { tokens: compact ? compactTokens(tokens) : tokens };
+    }
     // The last records come in time order only as far as the first credit covers them.
     const credit = this.#window.open({ queued: amountOf(this.#queue), atMax: from === 'latest' || from.last !== undefined });
-    return { ...subFrame(this.#topic, this.#options, this.#link), from, credit };
+    return { ...subFrame(this.#topic, this.#options, this.#link), from, credit, ...(compact && { compact }) };
   }
 
   on(frame) {
+    if (frame.positions && frame.token) frame = { ...frame, positions: expandToken(frame.token) };
     switch (frame.type) {
       case 'subbed':
         this.member = frame.member;
@@ -178,6 +183,9 @@ export class Subscription extends Reader {
         else this.fail(new GapError(gap));
         break;
       }
+      case 'live':
+        for (const partition of frame.partitions) if (!this.isDone) this.on({ type: 'state', partition, state: 'live' });
+        break;
       case 'state':
         if (frame.state === 'catching-up') this.#behind.add(frame.partition);
         else this.#behind.delete(frame.partition);

@@ -10,6 +10,7 @@ import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.config.ListenerAddress;
 import io.tailrace.broker.gateway.ClusterApis;
 import io.tailrace.broker.gateway.ClusterLogs;
+import io.tailrace.broker.gateway.NodeReads;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.group.GroupLags;
 import io.tailrace.broker.metrics.KafkaMBeans;
@@ -268,6 +269,7 @@ public final class Broker {
         scrape.watchAvailability(core.metadata::setting, core.metadata::controllerSilenceMs);
         scrape.watchProblems(core.health.monitor());
         core.debug.setMetrics(scrape::text);
+        NodeReads reads = new NodeReads(vertx, nodeId, bus, view);
         GatewayDeployment.Peers peers = new GatewayDeployment.Peers(
                 new ClusterLogs(
                         vertx,
@@ -275,8 +277,10 @@ public final class Broker {
                         bus,
                         view,
                         core.calls,
+                        reads,
                         core.racks,
                         config.fetch().byRack()),
+                reads,
                 new ClusterApis(nodeId, view, core.nodes),
                 core.schemas,
                 core.metadata.properties(),

@@ -8,6 +8,7 @@ import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
 import io.tailrace.broker.gateway.LookupCalls;
+import io.tailrace.broker.gateway.NodeReads;
 import io.tailrace.broker.gateway.StreamCalls;
 import io.tailrace.broker.gateway.ValidatedLogs;
 import io.tailrace.broker.metrics.GatewayMeters;
@@ -95,18 +96,28 @@ final class GatewayDeployment {
 
     /** The parts that read logs in the background, and must stop before the shards. */
     private record Followers(
-            KeyIndexes indexes, Lookups keys, Tables tables, Revocations revocations, DurableStreams streams) {
+            KeyIndexes indexes,
+            Lookups keys,
+            Tables tables,
+            Revocations revocations,
+            DurableStreams streams,
+            NodeReads reads) {
         Future<Void> close() {
             revocations.close();
             tables.close();
             keys.close();
-            return streams.close().eventually(indexes::close);
+            return streams.close().eventually(indexes::close).eventually(reads::close);
         }
     }
 
     /** What there is beside this node. */
     record Peers(
-            LogShards logs, KafkaApis apis, SchemaRegistry registry, NodeProperties properties, RackTraffic racks) {}
+            LogShards logs,
+            NodeReads reads,
+            KafkaApis apis,
+            SchemaRegistry registry,
+            NodeProperties properties,
+            RackTraffic racks) {}
 
     /**
      * The access control and TLS settings of the gateway's HTTP port.
@@ -148,7 +159,9 @@ final class GatewayDeployment {
         DurableStreams streams = startStreams(
                 logs, configs, metadata, keys.atThisNode(), telling.gateway().durableStreams());
         Tables tables = tables(logs, keys, metadata, configs);
-        followers.set(new Followers(indexes, keys, tables, revocations, streams));
+        followers.set(new Followers(indexes, keys, tables, revocations, streams, peers.reads()));
+        RecentReads recent = new RecentReads(configs);
+        peers.reads().serve(recent);
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
                 revocations,
@@ -163,8 +176,9 @@ final class GatewayDeployment {
                 peers.registry(),
                 node,
                 GatewayVerticle.sessions(),
-                new TailReaders(config.node().shards()),
-                new RecentReads(configs),
+                new TailReaders(
+                        config.node().shards(), id -> metadata.image().topic(id).isPresent()),
+                recent,
                 keys,
                 tables,
                 streams,

@@ -62,7 +62,7 @@ public final class GatewayVerticle extends VerticleBase {
         WorkerExecutor pool = new Workers(vertx.createSharedWorkerExecutor(
                 WORKERS, Math.max(2, Runtime.getRuntime().availableProcessors())));
         workers = pool;
-        Later later = later();
+        Later later = Later.on(context);
         LogReads reads = new LogReads(deps.logs(), deps.keys(), deps.recentReads(), deps.metadata(), pool, later);
         EventLoopServices loop = new EventLoopServices(
                 vertx,
@@ -111,20 +111,6 @@ public final class GatewayVerticle extends VerticleBase {
         return made.listen(config.port() == 0 ? FREE_PORT : config.port(), config.host())
                 .onSuccess(onListening::accept)
                 .compose(bound -> made.listenForRegistry(config.registryPort(), config.host()));
-    }
-
-    private Later later() {
-        return new Later() {
-            @Override
-            public void execute(Runnable task) {
-                context.runOnContext(turn -> task.run());
-            }
-
-            @Override
-            public void after(long delayNs, Runnable task) {
-                vertx.setTimer(Math.max(1, Math.round(delayNs / 1e6)), due -> task.run());
-            }
-        };
     }
 
     @Override

@@ -14,6 +14,7 @@ public final class Addresses {
 
     private static final String CONTROLLER = "controller.";
     private static final String GATEWAY = "gateway.";
+    private static final String READS = "reads.";
     private static final String PRESENCE = "presence.";
     private static final String SIGNALS = "signals.";
     private static final String POLLING = "polling.";
@@ -33,6 +34,7 @@ public final class Addresses {
     private static final List<String> CLUSTERED = List.of(
             CONTROLLER,
             GATEWAY,
+            READS,
             PRESENCE,
             SIGNALS,
             POLLING,
@@ -85,6 +87,11 @@ public final class Addresses {
     /** Returns the clustered address at which a node serves the gateways of other nodes. */
     public static String gateway(int node) {
         return GATEWAY + node;
+    }
+
+    /** Returns the clustered address that takes the batched reads of other gateways. No node listens there before 0.6.0. */
+    public static String reads(int node) {
+        return READS + node;
     }
 
     /**

@@ -20,7 +20,9 @@ import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.gateway.log.KeyedResult;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.WantedKeys;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
 import io.tailrace.protocol.time.SteadyClock;
@@ -29,7 +31,6 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
-import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -44,8 +45,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,6 +77,7 @@ public final class ClusterLogs implements LogShards {
     private final Bus bus;
     private final MetadataView metadata;
     private final NodeCalls calls;
+    private final @Nullable NodeReads reads;
     private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
     private final RackTraffic racks;
     private final boolean followersServe;
@@ -81,9 +85,9 @@ public final class ClusterLogs implements LogShards {
     /** A request in flight, which is abandoned as soon as its receiver no longer qualifies. */
     private record Waiting(PartitionKey partition, Predicate<PartitionImage> qualifies, Runnable abandon) {}
 
-    /** Creates an instance that reads only from leaders, and counts no traffic. */
+    /** Creates an instance that reads only from leaders, with one call for each read, and counts no traffic. */
     public ClusterLogs(Vertx vertx, int nodeId, Bus bus, MetadataView metadata, NodeCalls calls) {
-        this(vertx, nodeId, bus, metadata, calls, RackTraffic.none(), false);
+        this(vertx, nodeId, bus, metadata, calls, null, RackTraffic.none(), false);
     }
 
     /** @param followersServe true if leaders send each high watermark to their followers at once */
@@ -93,6 +97,7 @@ public final class ClusterLogs implements LogShards {
             Bus bus,
             MetadataView metadata,
             NodeCalls calls,
+            @Nullable NodeReads reads,
             RackTraffic racks,
             boolean followersServe) {
         this.racks = racks;
@@ -102,6 +107,7 @@ public final class ClusterLogs implements LogShards {
         this.bus = bus;
         this.metadata = metadata;
         this.calls = calls;
+        this.reads = reads;
         metadata.onChange(this::abandon);
     }
 
@@ -109,7 +115,7 @@ public final class ClusterLogs implements LogShards {
     @SuppressWarnings("unchecked") // the reply of a Read
     public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
         return request instanceof Read read && read.fromAnyReplica()
-                ? (Future<R>) readNearby(partition, read)
+                ? (Future<R>) readKeys(partition, read, WantedKeys.ALL).map(ClusterLogs::reply)
                 : ask(partition, request, Optional.empty());
     }
 
@@ -118,45 +124,51 @@ public final class ClusterLogs implements LogShards {
         return bus.ask(bus.shardOf(partition), request);
     }
 
-    private Future<Read.Reply> readNearby(PartitionKey partition, Read read) {
-        OptionalInt follower = followersServe ? nearerFollower(partition) : OptionalInt.empty();
+    private static Read.Reply reply(KeyedResult found) {
+        return new Read.Reply(List.of(found.result()));
+    }
+
+    @Override
+    public Future<KeyedResult> readKeys(PartitionKey partition, Read read, WantedKeys keys) {
+        OptionalInt follower =
+                followersServe && read.fromAnyReplica() ? nearerFollower(partition) : OptionalInt.empty();
         if (follower.isEmpty()) {
-            return readAtLeader(partition, read, read.deadlineMs());
+            return readAtLeader(partition, read, read.deadlineMs(), keys);
         }
         int node = follower.getAsInt();
         Predicate<PartitionImage> isInSync = it -> it.isr().contains(node);
-        Future<Read.Reply> near = node == nodeId
-                ? watch(
-                        new Waiting(partition, isInSync, () -> release(partition, read)),
-                        bus.ask(bus.shardOf(partition), read))
-                : read(node, isInSync, partition, read);
-        return near.compose(reply -> {
-            Read.Result result = reply.results().getFirst();
+        Future<KeyedResult> near = node == nodeId
+                ? watch(new Waiting(partition, isInSync, () -> release(partition, read)), readHere(partition, read))
+                : read(node, isInSync, partition, read, keys);
+        return near.compose(found -> {
+            Read.Result result = found.result();
             if (!result.records().isEmpty()) {
-                return read.deadlineMs() == 0 ? withLeadersEnd(partition, result) : Future.succeededFuture(reply);
+                return read.deadlineMs() == 0
+                        ? withLeadersEnd(partition, result).map(it -> new KeyedResult(it, found.keysVersion()))
+                        : Future.succeededFuture(found);
             }
             // After an empty response the leader does not wait, because the next records should come from nearby.
             boolean isAtEnd = result.error() == Errors.NONE && result.diverging() == null;
-            return readAtLeader(partition, read, isAtEnd ? 0 : read.deadlineMs());
+            return readAtLeader(partition, read, isAtEnd ? 0 : read.deadlineMs(), keys);
         });
     }
 
     /** A reader that is catching up must not take the follower's end for the partition's, and miss its own write. */
-    private Future<Read.Reply> withLeadersEnd(PartitionKey partition, Read.Result found) {
+    private Future<Read.Result> withLeadersEnd(PartitionKey partition, Read.Result found) {
         return offsets(List.of(new ListOffsets.Part(partition, ANY_EPOCH, ListOffsetsRequest.LATEST_TIMESTAMP)))
                 .map(ends -> {
                     ListOffsets.Result known = ends.getFirst();
                     long end = known.error() == Errors.NONE
                             ? Math.max(found.lastStableOffset(), known.offset())
                             : found.lastStableOffset() + 1; // there may be more
-                    return new Read.Reply(List.of(new Read.Result(
+                    return new Read.Result(
                             found.error(),
                             found.records(),
                             Math.max(end, found.highWatermark()),
                             end,
                             found.logStartOffset(),
                             found.aborted(),
-                            null)));
+                            null);
                 });
     }
 
@@ -177,7 +189,7 @@ public final class ClusterLogs implements LogShards {
                         image, partition, partition.leader(), own.rack().orElse(""));
     }
 
-    private Future<Read.Reply> readAtLeader(PartitionKey partition, Read read, long deadlineMs) {
+    private Future<KeyedResult> readAtLeader(PartitionKey partition, Read read, long deadlineMs, WantedKeys keys) {
         Read atLeader = new Read(
                 read.isolation(),
                 deadlineMs,
@@ -188,7 +200,15 @@ public final class ClusterLogs implements LogShards {
                 false,
                 read.acceptsDelay(),
                 read.isChecked());
-        return ask(partition, atLeader, Optional.empty());
+        int leader = leader(metadata.image(), partition);
+        return leader == nodeId || leader == PartitionImage.NO_LEADER
+                ? readHere(partition, atLeader)
+                : read(leader, leads(leader), partition, atLeader, keys);
+    }
+
+    private Future<KeyedResult> readHere(PartitionKey partition, Read read) {
+        return bus.ask(bus.shardOf(partition), read)
+                .map(reply -> KeyedResult.whole(reply.results().getFirst()));
     }
 
     private void release(PartitionKey partition, Read read) {
@@ -205,7 +225,9 @@ public final class ClusterLogs implements LogShards {
             return bus.ask(bus.shardOf(partition), request);
         }
         return switch (request) {
-            case Read read -> (Future<R>) read(leader, leads(leader), partition, read);
+            case Read read ->
+                (Future<R>) read(leader, leads(leader), partition, read, WantedKeys.ALL)
+                        .map(ClusterLogs::reply);
             case ListOffsets list -> (Future<R>) locate(leader, partition, list, sender);
             case Append append -> (Future<R>) write(leader, partition, append, sender);
             // An abandoned read on another node ends by itself; there is nothing to release here.
@@ -213,7 +235,7 @@ public final class ClusterLogs implements LogShards {
         };
     }
 
-    /** Sends one request to each local shard. Other nodes take one part at a time. */
+    /** Sends one request to each local shard. The links to other nodes batch their parts themselves. */
     @Override
     public Future<List<ListOffsets.Result>> offsets(List<ListOffsets.Part> parts) {
         ClusterImage image = metadata.image();
@@ -279,7 +301,21 @@ public final class ClusterLogs implements LogShards {
                         .toList()));
     }
 
-    private Future<Read.Reply> read(int node, Predicate<PartitionImage> qualifies, PartitionKey partition, Read read) {
+    private Future<KeyedResult> read(
+            int node, Predicate<PartitionImage> qualifies, PartitionKey partition, Read read, WantedKeys keys) {
+        Supplier<Future<KeyedResult>> single =
+                () -> readByCall(node, partition, read).map(KeyedResult::whole);
+        Future<KeyedResult> response = (reads == null
+                        ? single.get()
+                        : reads.ask(node, link -> link.read(read, keys), single))
+                .onSuccess(found -> racks.countNode(
+                        RackTraffic.Cause.GATEWAY,
+                        node,
+                        found.result().records().sizeBytes()));
+        return whileServed(partition, qualifies, response).otherwise(gone -> KeyedResult.whole(lost()));
+    }
+
+    private Future<Read.Result> readByCall(int node, PartitionKey partition, Read read) {
         Read.Part part = read.parts().get(0);
         long waitMs = Math.max(0, read.deadlineMs() - SteadyClock.nowMs());
         NodeCall.ReadAt call = new NodeCall.ReadAt(
@@ -290,10 +326,8 @@ public final class ClusterLogs implements LogShards {
                 waitMs,
                 read.isChecked(),
                 read.fromAnyReplica());
-        return ask(node, qualifies, partition, call, waitMs)
-                .map(answer -> answer instanceof NodeCall.Found it ? result(it) : lost())
-                .otherwise(gone -> lost())
-                .map(result -> new Read.Reply(List.of(result)));
+        return calls.ask(node, call, waitMs + TIMEOUT_MS)
+                .map(answer -> answer instanceof NodeCall.Found it ? result(it) : lost());
     }
 
     private static Read.Result lost() {
@@ -323,10 +357,14 @@ public final class ClusterLogs implements LogShards {
             int leader, PartitionKey partition, ListOffsets list, Optional<LeaderClaim> sender) {
         NodeCall.Locate call =
                 new NodeCall.Locate(partition, list.parts().get(0).timestamp(), sender);
-        return ask(leader, leads(leader), partition, call, 0)
+        Supplier<Future<ListOffsets.Result>> single = () -> calls.ask(leader, call, TIMEOUT_MS)
                 .map(answer -> answer instanceof NodeCall.Located it
                         ? new ListOffsets.Result(it.error(), it.timestamp(), it.offset(), it.leaderEpoch())
-                        : ListOffsets.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER))
+                        : ListOffsets.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER));
+        Future<ListOffsets.Result> response = reads == null || sender.isPresent()
+                ? single.get()
+                : reads.ask(leader, link -> link.locate(partition, call.timestamp()), single);
+        return whileServed(partition, leads(leader), response)
                 .otherwise(gone -> ListOffsets.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER))
                 .map(result -> new ListOffsets.Reply(List.of(result)));
     }
@@ -338,7 +376,7 @@ public final class ClusterLogs implements LogShards {
         NodeCall.Write call =
                 new NodeCall.Write(partition, append.parts().get(0).records(), waitMs, sender);
         racks.countNode(RackTraffic.Cause.GATEWAY, leader, call.batch().remaining());
-        return ask(leader, leads(leader), partition, call, waitMs)
+        return whileServed(partition, leads(leader), calls.ask(leader, call, waitMs + TIMEOUT_MS))
                 .map(answer -> answer instanceof NodeCall.Written it
                         ? new Append.Result(
                                 it.error(),
@@ -359,19 +397,10 @@ public final class ClusterLogs implements LogShards {
         return partition -> partition.leader() == node;
     }
 
-    private Future<NodeCall> ask(
-            int node, Predicate<PartitionImage> qualifies, PartitionKey partition, NodeCall call, long waitMs) {
-        ContextInternal asker = vertx.getOrCreateContext();
-        Promise<NodeCall> answer = asker.promise();
-        calls.ask(node, call, waitMs + TIMEOUT_MS)
-                .onSuccess(response -> {
-                    if (response instanceof NodeCall.Found found) {
-                        racks.countNode(
-                                RackTraffic.Cause.GATEWAY, node, found.records().remaining());
-                    }
-                    answer.tryComplete(response);
-                })
-                .onFailure(answer::tryFail);
+    /** Waits for another node's response, but fails as soon as that node no longer qualifies. */
+    private <R> Future<R> whileServed(PartitionKey partition, Predicate<PartitionImage> qualifies, Future<R> response) {
+        Promise<R> answer = vertx.getOrCreateContext().promise();
+        response.onComplete(answer::tryComplete, answer::tryFail);
         return watch(
                 new Waiting(partition, qualifies, () -> answer.tryFail("another node serves the partition now")),
                 answer.future());

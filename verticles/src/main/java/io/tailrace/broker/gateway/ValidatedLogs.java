@@ -7,10 +7,13 @@ import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ShareCall;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.KeyedResult;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.WantedKeys;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +25,11 @@ public record ValidatedLogs(LogShards logs, MetadataView metadata, SchemaValidat
     @SuppressWarnings("unchecked") // the reply of an Append
     public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
         return request instanceof Append append ? (Future<R>) append(partition, append) : logs.ask(partition, request);
+    }
+
+    @Override
+    public Future<KeyedResult> readKeys(PartitionKey partition, Read read, WantedKeys keys) {
+        return logs.readKeys(partition, read, keys);
     }
 
     private Future<Append.Reply> append(PartitionKey partition, Append append) {

@@ -17,11 +17,12 @@ import org.slf4j.event.Level;
 public final class NodeCalls {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeCalls.class);
-    /** Allows a long poll for each of many partitions, beside the short calls. */
+    /** Reads have a limit of their own, so that they cannot crowd out writes and transaction markers. */
     private static final int MAX_IN_FLIGHT = 1 << 14;
 
     private final NodeChannel<NodeCall, NodeCall> channel;
-    private final AtomicInteger inFlight = new AtomicInteger();
+    private final AtomicInteger reads = new AtomicInteger();
+    private final AtomicInteger others = new AtomicInteger();
 
     /** Create one for each Vert.x instance. */
     public NodeCalls(Vertx vertx, MetadataView metadata) {
@@ -30,6 +31,9 @@ public final class NodeCalls {
 
     /** Fails as {@link NodeChannel#ask} does, or if too many calls are in flight. */
     public Future<NodeCall> ask(int nodeId, NodeCall call, long timeoutMs) {
+        boolean isRead = call instanceof NodeCall.ReadAt
+                || (call instanceof NodeCall.Locate it && it.sender().isEmpty());
+        AtomicInteger inFlight = isRead ? reads : others;
         if (inFlight.incrementAndGet() > MAX_IN_FLIGHT) {
             inFlight.decrementAndGet();
             return Future.failedFuture("too many calls to other nodes wait");

@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.session.Chunk;
@@ -21,9 +22,7 @@ import io.tailrace.gateway.wire.BacklogDecoder;
 import io.tailrace.gateway.wire.BacklogDecoder.Reader;
 import io.tailrace.gateway.wire.ConflatingDecoder;
 import io.tailrace.gateway.wire.Excerpt;
-import io.tailrace.gateway.wire.Interests;
 import io.tailrace.gateway.wire.Range;
-import io.tailrace.gateway.wire.SharedDecoder;
 import io.tailrace.gateway.wire.View;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
@@ -36,9 +35,11 @@ import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
@@ -93,15 +94,13 @@ public final class LogReads {
     /** How long a lagging subscriber waits for a key index that is catching up, before it scans the log instead. */
     private static final long INDEX_WAIT_MS = 1_000;
 
-    /** With this many look-ups of offsets in flight, further ones wait for a later task, and equal ones become one. */
-    private static final int MAX_UNSHARED_LOOKUPS = 256;
+    /** @param leaderEpoch keeps new look-ups from waiting behind one that a former leader never answers */
+    private record Lookup(PartitionKey partition, long timestamp, int leaderEpoch) {}
 
-    private record Lookup(PartitionKey partition, long timestamp) {}
+    private final Set<Lookup> runningLookups = new HashSet<>();
 
-    /** The look-ups that have not started. Only these can be shared, because a running one may return an older end. */
-    private final Map<Lookup, Future<SubscriptionEvent<Buffer>>> queuedLookups = new HashMap<>();
-
-    private int lookupsInFlight;
+    /** The look-ups that wait for an equal one. Only these can be shared, because a running one may return an older end. */
+    private final Map<Lookup, Promise<SubscriptionEvent<Buffer>>> queuedLookups = new HashMap<>();
 
     private final LogShards logs;
     private final MetadataView metadata;
@@ -180,11 +179,11 @@ public final class LogReads {
 
     private Future<Map<Reader, ReadOutcome<Buffer>>> readAnew(PartitionKey partition, Backlog.Group group) {
         Position from = group.first().from();
-        return ask(partition, from, bytesFor(group))
-                .compose(result -> {
-                    ReadOutcome<Buffer> none = withoutRecords(partition, result);
+        return ask(partition, from, bytesFor(group), group)
+                .compose(found -> {
+                    ReadOutcome<Buffer> none = withoutRecords(partition, found.result());
                     return none == null
-                            ? decodeTogether(partition, group, List.of(), result)
+                            ? decodeTogether(partition, group, List.of(), found)
                             : Future.succeededFuture(atItsPlace(group, none));
                 })
                 .onFailure(failure -> reportDamage(logs, partition, from, failure))
@@ -199,15 +198,12 @@ public final class LogReads {
     private Future<Map<Reader, ReadOutcome<Buffer>>> readAfter(
             PartitionKey partition, Backlog.Group group, List<Excerpt> kept) {
         Position end = kept.getLast().end();
-        return ask(partition, end, SHARED_BYTES)
-                .compose(result -> {
-                    if (result.error() == Errors.NONE
-                            && result.diverging() == null
-                            && result.logStartOffset() <= group.first().from().offset()
-                            && result.lastStableOffset() >= end.offset()) {
-                        return decodeTogether(partition, group, kept, result);
+        return ask(partition, end, SHARED_BYTES, group)
+                .compose(found -> {
+                    if (RecentReads.confirms(found.result(), group.first().from(), end)) {
+                        return decodeTogether(partition, group, kept, found);
                     }
-                    result.records().release();
+                    found.result().records().release();
                     return Future.failedFuture("the log does not confirm the kept excerpts");
                 })
                 .recover(unconfirmed -> readAnew(partition, group));
@@ -243,7 +239,8 @@ public final class LogReads {
      * read's records in any case.
      */
     private Future<Map<Reader, ReadOutcome<Buffer>>> decodeTogether(
-            PartitionKey partition, Backlog.Group group, List<Excerpt> kept, Read.Result result) {
+            PartitionKey partition, Backlog.Group group, List<Excerpt> kept, KeyedResult found) {
+        Read.Result result = found.result();
         List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
         Supplier<ByteBuffer> copy = copyOnce(result.records());
         Position from = kept.isEmpty() ? group.first().from() : kept.getLast().end();
@@ -255,7 +252,7 @@ public final class LogReads {
             return new Decoded(read, decode(partition, group, excerpts));
         };
         return RegistryLag.retrying(() -> workers.executeBlocking(work, false)).map(decoded -> {
-            if (group.isByKey()) {
+            if (group.isByKey() && found.isWhole()) {
                 metadata.image()
                         .topic(partition.topicId())
                         .ifPresent(topic -> recent.offer(topic, partition, decoded.read, later));
@@ -289,8 +286,9 @@ public final class LogReads {
         return outcomes;
     }
 
-    private Future<Read.Result> ask(PartitionKey partition, Position position, int maxBytes) {
-        return askNearby(logs, partition, position, new ReadGate(1), 0, maxBytes);
+    private Future<KeyedResult> ask(PartitionKey partition, Position position, int maxBytes, Backlog.Group group) {
+        Read read = read(partition, position, new ReadGate(1), 0, maxBytes).anyReplica();
+        return logs.readKeys(partition, read, WantedKeys.Listed.of(group));
     }
 
     /** Like {@link #ask}, but with follower reads the nearest in-sync replica supplies the records. */
@@ -317,7 +315,7 @@ public final class LogReads {
                 .map(reply -> reply.results().get(0));
     }
 
-    private static Read read(PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
+    static Read read(PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
         Read.Part part = new Read.Part(partition, position.offset(), maxBytes, NO_LEADER_EPOCH, position.leaderEpoch());
         return new Read(Isolation.READ_COMMITTED, deadlineMs, gate, new ByteBudget(maxBytes), List.of(part));
     }
@@ -334,17 +332,6 @@ public final class LogReads {
                                 lost -> LOG.warn("{}: could not report damage", partition.topicPartition(), lost));
             }
         }
-    }
-
-    /**
-     * Returns a task for a worker that decodes a read's records for all subscribers, and releases them. The task may be
-     * run more than once.
-     */
-    static Supplier<SharedDecoder.Pass> decodingForAll(
-            PartitionKey partition, Position position, Credit.Grant chunk, Interests interests, Read.Result result) {
-        List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
-        Supplier<ByteBuffer> copy = copyOnce(result.records());
-        return () -> new SharedDecoder(partition, interests, position, chunk, aborted).decode(copy.get());
     }
 
     /**
@@ -479,24 +466,28 @@ public final class LogReads {
     }
 
     private Future<SubscriptionEvent<Buffer>> offset(PartitionKey partition, long timestamp) {
-        if (lookupsInFlight < MAX_UNSHARED_LOOKUPS) {
-            return askOffset(partition, timestamp);
-        }
-        return queuedLookups.computeIfAbsent(new Lookup(partition, timestamp), lookup -> {
-            Promise<SubscriptionEvent<Buffer>> found = Promise.promise();
-            later.execute(() -> {
-                queuedLookups.remove(lookup);
-                askOffset(partition, timestamp).onComplete(found);
-            });
-            return found.future();
+        int leaderEpoch =
+                partition.in(metadata.image()).map(PartitionImage::leaderEpoch).orElse(NO_LEADER_EPOCH);
+        Lookup lookup = new Lookup(partition, timestamp, leaderEpoch);
+        return runningLookups.add(lookup)
+                ? run(lookup)
+                : queuedLookups.computeIfAbsent(lookup, it -> Promise.promise()).future();
+    }
+
+    private Future<SubscriptionEvent<Buffer>> run(Lookup lookup) {
+        return askOffset(lookup.partition, lookup.timestamp).andThen(done -> {
+            Promise<SubscriptionEvent<Buffer>> next = queuedLookups.remove(lookup);
+            if (next == null) {
+                runningLookups.remove(lookup);
+            } else {
+                run(lookup).onComplete(next);
+            }
         });
     }
 
     private Future<SubscriptionEvent<Buffer>> askOffset(PartitionKey partition, long timestamp) {
-        lookupsInFlight++;
         ListOffsets.Part part = new ListOffsets.Part(partition, NO_LEADER_EPOCH, timestamp);
         return logs.ask(partition, new ListOffsets(Isolation.READ_COMMITTED, List.of(part)))
-                .andThen(done -> lookupsInFlight--)
                 .map(reply -> reply.results().get(0))
                 .compose(result -> {
                     if (result.error() != Errors.NONE) {

@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ShareCall;
 import io.vertx.core.CompositeFuture;
 import io.vertx.core.Future;
@@ -25,6 +26,12 @@ public interface LogShards {
     /** Like {@link #ask}, but the request goes to this node's shard even if another node leads the partition. */
     default <R> Future<R> askOwn(PartitionKey partition, LogRequest<R> request) {
         return ask(partition, request);
+    }
+
+    /** Like {@link #ask} for a read of one partition, but the result may lack the records of other keys. */
+    default Future<KeyedResult> readKeys(PartitionKey partition, Read read, WantedKeys keys) {
+        return ask(partition, read)
+                .map(reply -> KeyedResult.whole(reply.results().getFirst()));
     }
 
     /**

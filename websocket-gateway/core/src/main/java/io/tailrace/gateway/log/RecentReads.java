@@ -2,6 +2,7 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.Excerpt;
@@ -14,6 +15,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +65,14 @@ public final class RecentReads {
             found.add(next);
         }
         return found;
+    }
+
+    /** Returns true if a read at the end of some excerpts shows that the log still has them, from a position on. */
+    static boolean confirms(Read.Result result, Position from, Position end) {
+        return result.error() == Errors.NONE
+                && result.diverging() == null
+                && result.logStartOffset() <= from.offset()
+                && result.lastStableOffset() >= end.offset();
     }
 
     private @Nullable Excerpt find(PartitionKey partition, Position position) {

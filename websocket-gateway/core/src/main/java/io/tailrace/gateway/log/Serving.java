@@ -2,80 +2,80 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.gateway.session.Chunk;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.SharedDecoder.Pass;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Executor;
+import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers the new records of a partition to the subscribers at its end, a few subscribers per task. So other work on
- * the event loop, including that of Kafka clients, does not wait for ten thousand socket writes.
+ * the event loop, including that of Kafka clients, does not wait for ten thousand socket writes. A subscriber that
+ * joins meanwhile already has these records.
  */
 final class Serving {
 
     /** The number of subscribers to serve before other tasks may run, which is about a millisecond of writing. */
-    private static final int AT_ONCE = 128;
+    static final int AT_ONCE = 128;
 
-    private static final TailMember[] NOBODY = {};
-
+    private final TopicTails topic;
     private final int partition;
-    private final Map<View, FilterGroup> cohorts;
-    private final Executor later;
-    private final Iterator<Map.Entry<View, List<Chunk<Buffer>>>> views;
+    private final Pass pass;
 
-    /**
-     * The subscribers with one filter and encoding that are being served now. The next two fields hold their records
-     * and a snapshot of the subscribers.
-     */
-    private FilterGroup cohort = new FilterGroup(false);
+    /** The views whose turn has not begun. */
+    private final SequencedSet<View> views;
+
+    /** The view that is being served, its records, and a snapshot of its subscribers. */
+    private @Nullable View view;
 
     private List<Chunk<Buffer>> chunks = List.of();
-    private TailMember[] members = NOBODY;
+    private List<Membership> members = List.of();
     private int served;
 
-    /**
-     * @param cohorts the subscribers by filter and encoding. The map may change during the delivery; a subscriber that
-     *     joins meanwhile already has these records
-     */
-    Serving(int partition, Map<View, FilterGroup> cohorts, Map<View, List<Chunk<Buffer>>> chunks, Executor later) {
+    Serving(TopicTails topic, int partition, Pass pass) {
+        this.topic = topic;
         this.partition = partition;
-        this.cohorts = cohorts;
-        this.later = later;
-        this.views = chunks.entrySet().iterator();
+        this.pass = pass;
+        this.views = pass.viewsOf(topic.loop());
     }
 
     void run(Runnable done) {
         for (int i = 0; i < AT_ONCE; i++) {
-            while (served == members.length) {
-                if (!views.hasNext()) {
+            while (served == members.size()) {
+                if (views.isEmpty()) {
                     done.run();
                     return;
                 }
-                turnTo(views.next());
+                turnTo(views.removeFirst());
             }
-            serve(members[served++]);
+            serve(members.get(served));
+            served++;
         }
-        later.execute(() -> run(done));
+        topic.later().execute(() -> run(done));
     }
 
-    private void turnTo(Map.Entry<View, List<Chunk<Buffer>>> next) {
-        FilterGroup found = cohorts.get(next.getKey());
+    private void turnTo(View next) {
+        view = next;
+        chunks = pass.chunks().getOrDefault(next, List.of());
+        members = topic.members(next);
         served = 0;
-        members = NOBODY;
-        if (found != null && !found.isNew()) {
-            cohort = found;
-            chunks = next.getValue();
-            members = found.members();
+    }
+
+    private void serve(Membership membership) {
+        for (Chunk<Buffer> chunk : chunks) {
+            if (membership.has(partition)) {
+                membership.member.onTail(partition, chunk);
+            }
         }
     }
 
-    private void serve(TailMember member) {
-        for (Chunk<Buffer> chunk : chunks) {
-            if (cohort.contains(member)) {
-                member.onTail(partition, chunk);
-            }
-        }
+    /** Returns a subscriber's position, which is {@code start} until it has had its turn. */
+    Position positionOf(Membership membership, Position start) {
+        View own = membership.group.view;
+        boolean waits = views.contains(own)
+                || (own.equals(view) && served < members.size() && membership.number >= members.get(served).number);
+        return waits ? start : pass.left().getOrDefault(own, pass.next());
     }
 }

@@ -1,37 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.gateway.log.FollowedTopic.Version;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.SharedDecoder.Pass;
-import io.tailrace.gateway.wire.View;
-import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscribers of one event loop that have caught up with the end of a partition. They all get new records from one
- * shared read, whatever their filters. A subscriber costs one socket write for matching records, and nothing for
- * others.
+ * The position that the subscribers of one event loop share at the end of a partition. They all get new records from
+ * one read, whatever their filters. A subscriber costs one socket write for matching records, and nothing for others.
  *
  * <p>A tail buffers nothing. A subscriber that cannot take more records leaves, reads on its own from its position, and
- * rejoins when it has caught up.
+ * rejoins when it has caught up. So does one whose view is newer than a read, unless it is already past that read.
  *
- * <p>The {@link TailReader} decodes each read for the filters that are registered when the decoding begins. A
- * subscriber that brings a new filter during the decoding misses that read, and fetches those records on its own,
- * unless it is already past them.
+ * <p>Confined to its event loop, except that the {@link TailReader} moves it over reads that concern no member. This
+ * object's lock guards the positions, and the changes of {@link #ahead}.
  */
 final class Tail {
 
+    /** The estimated heap of a tail, with its share of the reader and its waiting read. */
+    private static final int HEAP_BYTES = 600;
+
+    private final TopicTails topic;
     private final TailReader reader;
     private final int partition;
-    private final Later later;
-    private final Runnable onClose;
-    private final Map<View, FilterGroup> groups = new HashMap<>();
 
-    /** The filters and encodings that were added while the current shared read was being decoded. */
-    private final List<View> fresh = new ArrayList<>();
+    /** The members that have joined beyond {@link #delivered}, with their positions. */
+    private Map<Membership, Position> ahead = Map.of();
 
     /** The log position after the newest records that this tail has begun to deliver to its subscribers. */
     private Position position = Position.at(0);
@@ -42,148 +43,180 @@ final class Tail {
      */
     private Position delivered = Position.at(0);
 
-    /**
-     * The sequence number of the last {@link TailReader} read that this tail has completely delivered. Initially it is
-     * that of the last read before this tail was attached.
-     */
-    private long passed;
+    private @Nullable Serving serving;
+    private PartitionState state = PartitionState.LIVE;
 
-    private boolean serving;
+    /** False if a member has joined while the partition was offline, and so takes it for live. */
+    private boolean isStateKnown = true;
+
+    private int members;
     private boolean closed;
 
-    Tail(TailReader reader, int partition, Later later, Runnable onClose) {
+    Tail(TopicTails topic, TailReader reader, int partition) {
+        this.topic = topic;
         this.reader = reader;
         this.partition = partition;
-        this.later = later;
-        this.onClose = onClose;
     }
 
-    /**
-     * Registers this tail with the partition's shared reader. Call it once, before any other method, and discard the
-     * tail if it is not attached.
-     */
-    TailReader.Attached attach(Position at) {
-        TailReader.Attached attached = reader.attach(this, at);
-        if (attached instanceof TailReader.Attached.At here) {
-            position = here.position();
-            passed = here.skippedPass();
+    /** Registers this tail with its reader, before any other call. Returns false if the reader has closed. */
+    boolean attach(Position at) {
+        boolean isAttached = reader.attach(this, at);
+        if (isAttached) {
+            GatewayMemory.ofThisProcess().add(GatewayMemory.Use.SUBSCRIPTIONS, HEAP_BYTES);
         }
-        return attached;
+        return isAttached;
     }
 
     /** Queues a task on this tail's event loop. Any thread may call it. */
     void execute(Runnable task) {
-        later.execute(task);
+        topic.later().execute(task);
     }
 
-    /**
-     * Adds a subscriber at the given position. Returns false if the shared read has already passed that position, so
-     * that the subscriber must catch up on its own.
-     */
-    boolean join(TailMember member, View view, Position at) {
-        if (at.offset() < position.offset()) {
+    synchronized void moveTo(Position next) {
+        position = next;
+        delivered = next;
+    }
+
+    /** Moves over a read without waking the event loop. Returns false if the read must be {@linkplain #serve served}. */
+    synchronized boolean skip(Pass pass, Version version) {
+        boolean isSkipped = ahead.isEmpty() && !pass.concerns(topic.loop()) && topic.isCoveredBy(version);
+        if (isSkipped) {
+            moveTo(pass.next());
+        }
+        return isSkipped;
+    }
+
+    /** Adds a subscriber. Returns false if the shared read has already passed its position. */
+    boolean add(Membership member, Position at) {
+        if (!place(member, at)) {
+            closeIfEmpty();
             return false;
         }
-        groups.computeIfAbsent(view, it -> {
-                    boolean isNew = reader.add(it) > passed;
-                    if (isNew) {
-                        fresh.add(it);
-                    }
-                    return new FilterGroup(isNew);
-                })
-                .add(member, at);
+        members++;
+        isStateKnown &= state == PartitionState.LIVE;
+        reader.learnEpoch(at);
         return true;
     }
 
-    void leave(TailMember member, View view) {
-        FilterGroup group = groups.get(view);
-        if (group != null && group.remove(member)) {
-            forget(view);
-            if (groups.isEmpty() && !serving) {
-                close();
-            }
+    private synchronized boolean place(Membership member, Position at) {
+        if (at.offset() < position.offset()) {
+            return false;
+        }
+        if (delivered.equals(Position.at(at.offset()))) {
+            moveTo(at); // the subscriber must not lose its leader epoch
+        }
+        if (!at.equals(delivered) && !at.equals(Position.at(delivered.offset()))) {
+            ahead = ahead.isEmpty() ? new LinkedHashMap<>() : ahead;
+            ahead.put(member, at);
+        }
+        return true;
+    }
+
+    boolean isAhead(Membership member) {
+        return ahead.containsKey(member);
+    }
+
+    void remove(Membership member) {
+        forgetPosition(member);
+        members--;
+        closeIfEmpty();
+    }
+
+    private synchronized void forgetPosition(Membership member) {
+        if (isAhead(member)) {
+            ahead.remove(member);
+            ahead = ahead.isEmpty() ? Map.of() : ahead; // a map never shrinks
         }
     }
 
-    /** Returns the position up to which a subscriber has received all its records; null if it is not in this tail. */
-    @Nullable
-    Position served(TailMember member, View view) {
-        FilterGroup group = groups.get(view);
-        return group == null || !group.contains(member) ? null : group.served(member, delivered);
+    /** Returns the position up to which this tail has delivered a member's records. */
+    synchronized Position served(Membership member) {
+        return serving == null ? delivered : serving.positionOf(member, delivered);
     }
 
-    private void forget(View view) {
-        groups.remove(view);
-        reader.remove(view);
-    }
-
-    /**
-     * Delivers the result of a shared read to the subscribers.
-     *
-     * @param number the sequence number of that read
-     */
-    void serve(Pass pass, long number) {
+    /** Delivers the result of a shared read to the subscribers. */
+    void serve(Pass pass, Version version) {
+        synchronized (this) {
+            position = pass.next();
+        }
+        for (Membership late : topic.membersAfter(version)) {
+            Position own = ahead.get(late);
+            if (own == null || own.offset() < pass.next().offset()) {
+                sendAway(late);
+            }
+        }
         if (closed) {
             reader.served();
             return;
         }
-        serving = true;
-        position = pass.next();
-        new Serving(partition, groups, pass.chunks(), later).run(() -> served(pass, number));
+        serving = new Serving(topic, partition, pass);
+        serving.run(() -> onServed(pass));
     }
 
-    private void served(Pass pass, long number) {
-        serving = false;
-        passed = number;
-        pass.left().forEach(this::sendAway);
-        delivered = position;
-        for (View view : List.copyOf(fresh)) {
-            settle(view);
+    private void onServed(Pass pass) {
+        pass.left().keySet().forEach(view -> topic.members(view).forEach(this::sendAway));
+        serving = null;
+        moveTo(pass.next());
+        for (Membership member : List.copyOf(ahead.keySet())) {
+            Position own = ahead.get(member);
+            if (own != null && own.offset() <= pass.next().offset()) {
+                forgetPosition(member);
+                member.member.onTailReached(partition);
+            }
         }
-        fresh.clear();
-        if (groups.isEmpty()) {
-            close();
-        }
+        closeIfEmpty();
         reader.served();
     }
 
-    private void settle(View view) {
-        FilterGroup group = groups.get(view);
-        if (group == null) {
-            return;
+    /** Tells the subscribers the partition's state, unless they know it. They stay in this tail. */
+    void report(PartitionState current) {
+        if (state != current || !isStateKnown) {
+            state = current;
+            isStateKnown = true;
+            report(topic.members().iterator());
         }
-        Map<TailMember, Position> missed = group.settle(position);
-        if (group.isEmpty()) {
-            forget(view);
+    }
+
+    private void report(Iterator<Membership> rest) {
+        for (int i = 0; i < Serving.AT_ONCE && rest.hasNext(); i++) {
+            Membership next = rest.next();
+            if (has(next)) {
+                next.member.onTailState(partition, state);
+            }
         }
-        missed.forEach((member, at) -> member.onTailMissed(partition, at));
+        if (rest.hasNext()) {
+            execute(() -> report(rest));
+        }
     }
 
     /** Closes this tail because the shared reader has stopped. Each subscriber then continues with its own reads. */
-    void end() {
-        if (!closed) {
-            closed = true;
-            onClose.run();
-            for (View view : List.copyOf(groups.keySet())) {
-                sendAway(view, position);
+    void end(boolean isDeleted) {
+        for (Membership next : topic.members()) {
+            if (isDeleted && has(next)) {
+                next.member.onTopicDeleted();
             }
+            sendAway(next);
         }
     }
 
-    private void sendAway(View view, Position served) {
-        FilterGroup group = groups.get(view);
-        if (group != null) {
-            forget(view);
-            for (TailMember member : group.members()) {
-                member.onTailMissed(partition, group.served(member, served));
-            }
+    /** Once this tail has closed, the members of the partition are those of its successor. */
+    private boolean has(Membership member) {
+        return !closed && member.has(partition);
+    }
+
+    private void sendAway(Membership member) {
+        if (has(member)) {
+            Position served = served(member);
+            member.leave(partition);
+            member.member.onTailMissed(partition, served);
         }
     }
 
-    private void close() {
-        if (!closed) {
+    private void closeIfEmpty() {
+        if (members == 0 && serving == null && !closed) {
             closed = true;
-            onClose.run();
+            GatewayMemory.ofThisProcess().add(GatewayMemory.Use.SUBSCRIPTIONS, -HEAP_BYTES);
+            topic.onClosed(partition);
             reader.detach(this);
         }
     }

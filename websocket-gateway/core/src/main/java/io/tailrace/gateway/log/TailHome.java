@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
-import io.tailrace.gateway.wire.SharedDecoder.Pass;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.protocol.record.RecordBatchView;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.WorkerExecutor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event loop on which {@link TailReader}s run. It batches their work, because handing work to another thread costs
+ * An event loop on which {@link TailReader}s or {@link SharedScans} run. It batches their work, because handing work to another thread costs
  * more than processing a few records. All readers send their reads at the same time, so a log shard answers them
  * together, and one worker task then decodes all responses.
  *
@@ -22,10 +26,13 @@ final class TailHome {
      * The minimum time between two rounds of reads at the end of partitions. So the first record after a quiet period
      * is delivered at once, while a steady stream is delivered in batches.
      */
-    private static final long PACE_NS = 2_000_000;
+    static final long PACE_NS = 2_000_000;
 
     /** About how many stored bytes one worker task decodes. More than that is spread over several tasks. */
     private static final int TOGETHER_BYTES = 64 * 1024;
+
+    /** Up to this size, scanning records costs less than the two hops to a worker and back. */
+    private static final int SMALL_BYTES = 16 * 1024;
 
     /** Runs blocking work on another thread. The future completes on the calling event loop. */
     interface Workers {
@@ -37,7 +44,7 @@ final class TailHome {
     private final Workers workers;
     private final Later later;
     private List<Runnable> due = new ArrayList<>();
-    private List<Job> jobs = new ArrayList<>();
+    private List<Job<?>> jobs = new ArrayList<>();
 
     /** The time at which the last round of reads was sent, from {@code System.nanoTime}. */
     private long roundNs = System.nanoTime() - PACE_NS;
@@ -48,6 +55,37 @@ final class TailHome {
         this.logs = logs;
         this.workers = workers;
         this.later = later;
+    }
+
+    static TailHome of(LogShards logs, WorkerExecutor workers, Later later) {
+        return new TailHome(logs, work -> workers.executeBlocking(Executors.callable(work), false), later);
+    }
+
+    /** Returns true if an event loop may copy and scan the records: they are few, in memory and not compressed. */
+    static boolean isSmall(LogRead.Records records) {
+        if (records.sizeBytes() > SMALL_BYTES) {
+            return false;
+        }
+        for (LogSlice slice : records.slices()) {
+            if (!(slice instanceof LogSlice.OfMemory memory)) {
+                return false;
+            }
+            for (RecordBatchView batch = new RecordBatchView().over(memory.bytes()); batch.next(); ) {
+                if (batch.isCompressed()) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /** Runs work on this event loop, and returns its exception as a failed future. */
+    static <T> Future<T> inline(Supplier<T> work) {
+        return Future.succeededFuture().map(now -> work.get());
+    }
+
+    Later later() {
+        return later;
     }
 
     LogShards logs() {
@@ -82,14 +120,14 @@ final class TailHome {
     }
 
     /** One decoding task. A worker sets its result, and this event loop delivers it. */
-    private static final class Job {
-        private final Supplier<Pass> work;
+    private static final class Job<T> {
+        private final Supplier<T> work;
         private final int sizeBytes;
-        private final Promise<Pass> promise = Promise.promise();
-        private @Nullable Pass pass;
+        private final Promise<T> promise = Promise.promise();
+        private @Nullable T result;
         private @Nullable Throwable failure;
 
-        Job(Supplier<Pass> work, int sizeBytes) {
+        Job(Supplier<T> work, int sizeBytes) {
             this.work = work;
             this.sizeBytes = sizeBytes;
         }
@@ -100,14 +138,14 @@ final class TailHome {
          */
         void run() {
             try {
-                pass = work.get();
+                result = work.get();
             } catch (RuntimeException failed) {
                 failure = failed;
             }
         }
 
         void tell(@Nullable Throwable lost) {
-            Pass brought = pass;
+            T brought = result;
             Throwable why = failure != null ? failure : lost;
             if (brought != null) {
                 promise.complete(brought);
@@ -122,8 +160,8 @@ final class TailHome {
      *
      * @param sizeBytes the stored bytes to decode
      */
-    Future<Pass> unpack(Supplier<Pass> work, int sizeBytes) {
-        Job job = new Job(work, sizeBytes);
+    <T> Future<T> unpack(Supplier<T> work, int sizeBytes) {
+        Job<T> job = new Job<>(work, sizeBytes);
         jobs.add(job);
         if (jobs.size() == 1) {
             later.execute(this::unpack);
@@ -132,7 +170,7 @@ final class TailHome {
     }
 
     private void unpack() {
-        List<Job> all = jobs;
+        List<Job<?>> all = jobs;
         jobs = new ArrayList<>();
         int start = 0;
         int bytes = 0;
@@ -146,7 +184,7 @@ final class TailHome {
         }
     }
 
-    private void together(List<Job> some) {
+    private void together(List<Job<?>> some) {
         workers.run(() -> some.forEach(Job::run))
                 .onSuccess(done -> some.forEach(job -> job.tell(null)))
                 .onFailure(refused -> some.forEach(job -> job.tell(refused)));

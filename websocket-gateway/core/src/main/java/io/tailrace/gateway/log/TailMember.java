@@ -2,6 +2,7 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.gateway.session.Chunk;
+import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Position;
 import io.vertx.core.buffer.Buffer;
 
@@ -21,4 +22,15 @@ public interface TailMember {
      * @param served the subscriber has received all its records before this position
      */
     void onTailMissed(int partition, Position served);
+
+    /**
+     * Called when the shared read has reached the position at which the subscriber joined. The subscriber may then
+     * forget its own position, because {@link Membership#served} has it.
+     */
+    default void onTailReached(int partition) {}
+
+    /** Called when the shared read keeps failing, and when it is live again. A state may be repeated. */
+    default void onTailState(int partition, PartitionState state) {}
+
+    default void onTopicDeleted() {}
 }

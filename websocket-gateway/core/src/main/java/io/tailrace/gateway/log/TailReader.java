@@ -7,16 +7,21 @@ import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.bus.ReleaseRead;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.SubscriptionMachine;
-import io.tailrace.gateway.wire.Interests;
+import io.tailrace.gateway.wire.SharedDecoder;
 import io.tailrace.gateway.wire.SharedDecoder.Pass;
-import io.tailrace.gateway.wire.View;
-import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -25,15 +30,15 @@ import org.jspecify.annotations.Nullable;
  * to the {@link Tail} of each event loop with subscribers there.
  *
  * <pre>
- *   round ──► waiting read ──► pass (on a worker) ──► served by each tail ──► round …
+ *   round ──► waiting read ──► pass ──► served by each tail that it concerns ──► round …
  * </pre>
  *
- * <p>Each read is decoded in one pass, for the filters and encodings ({@link View}s) that existed when the pass began.
- * A view that is added later waits for the next pass; see {@link #add}. That pass begins when all tails have delivered
- * this one.
+ * <p>Each read is decoded in one pass, for the views of the {@link FollowedTopic}. The next read begins when all tails
+ * have delivered this one.
  *
- * <p>A reader keeps no records. If it fails or makes no progress, it ends together with its tails. Their members then
- * read on their own and get the error.
+ * <p>A reader keeps no records. It retries while the partition is unavailable, so that a change of leader costs its
+ * subscribers nothing. If the log rejects its position, or it cannot decode a read, it ends together with its tails.
+ * Their members then read on their own and get the error.
  *
  * <p>It reads and publishes on the event loop that created it. A lock guards the list of tails, because they run on
  * other loops.
@@ -47,14 +52,16 @@ final class TailReader {
     private static final int READ_BYTES = 256 * 1024;
 
     private static final long WAIT_MS = 30_000;
+    private static final long RETRY_MS = 25;
+    private static final long MAX_RETRY_MS = 1_000;
 
     private static final Credit.Grant CHUNK =
             new Credit.Grant(SubscriptionMachine.READ_RECORDS, SubscriptionMachine.READ_BYTES);
 
     private final TailHome home;
     private final PartitionKey partition;
-    private final Runnable onClose;
-    private final Interests interests = new Interests();
+    private final FollowedTopic topic;
+    private final Predicate<Uuid> exists;
 
     /**
      * The event loops' tails that receive this reader's records. This field and the following ones, up to
@@ -63,18 +70,6 @@ final class TailReader {
     private final List<Tail> tails = new ArrayList<>();
 
     private @Nullable Position position;
-
-    /**
-     * The sequence number of the newest read whose decoding has begun, or 0 if there is none. Reads are numbered from
-     * 1.
-     */
-    private long begun;
-
-    /** The sequence number of the newest read whose decoded records were handed to the event loops for delivery. */
-    private long handedOut;
-
-    /** True from when the decoding of a read begins until all event loops have delivered it. */
-    private boolean passing;
 
     private boolean closed;
 
@@ -90,49 +85,42 @@ final class TailReader {
     /** Whether a read is waiting for records. Only the reader's event loop uses it. */
     private boolean reading;
 
-    TailReader(TailHome home, PartitionKey partition, Runnable onClose) {
+    /** The number of failed reads since the reader was last at the end of the log. Only its event loop uses it. */
+    private int failures;
+
+    /** The end of the log as of the last read, or -1 if that has failed. Only the reader's event loop uses it. */
+    private long visibleEnd = -1;
+
+    TailReader(TailHome home, FollowedTopic topic, PartitionKey partition, Predicate<Uuid> exists) {
         this.home = home;
+        this.topic = topic;
         this.partition = partition;
-        this.onClose = onClose;
-    }
-
-    /** The result of attaching a tail. */
-    sealed interface Attached {
-
-        /**
-         * The tail is attached, and receives every shared read from now on.
-         *
-         * @param position where the next read begins
-         * @param skippedPass the sequence number of the last read that the tail does not receive
-         */
-        record At(Position position, long skippedPass) implements Attached {}
-
-        /** The tail was not attached, because the reader has already passed the requested position. */
-        record Past() implements Attached {}
-
-        /** The tail was not attached, because the reader has closed. */
-        record Closed() implements Attached {}
+        this.exists = exists;
     }
 
     /**
-     * Registers an event loop's tail to receive this reader's records. The first tail determines where reading begins.
+     * Registers an event loop's tail, and moves it to where the next read begins. Returns false if the reader has closed.
      *
-     * @param at the position of the tail's first subscriber
+     * @param at where reading begins, if this is the first tail
      */
-    synchronized Attached attach(Tail tail, Position at) {
+    synchronized boolean attach(Tail tail, Position at) {
         if (closed) {
-            return new Attached.Closed();
+            return false;
         }
-        Position here = position;
-        if (here == null) {
-            here = at;
+        if (position == null) {
             position = at;
             home.execute(this::read);
-        } else if (at.offset() < here.offset()) {
-            return new Attached.Past();
         }
+        tail.moveTo(position);
         tails.add(tail);
-        return new Attached.At(here, handedOut);
+        return true;
+    }
+
+    /** Takes a subscriber's leader epoch if the reader has none, so that it notices a truncation on that one's behalf. */
+    synchronized void learnEpoch(Position at) {
+        if (Position.at(at.offset()).equals(position)) {
+            position = at;
+        }
     }
 
     /** Unregisters an event loop's tail. The reader closes when the last one is gone. */
@@ -144,7 +132,7 @@ final class TailReader {
             closed |= last;
         }
         if (last) {
-            onClose.run();
+            topic.readers().remove(partition);
             home.execute(this::release);
         }
     }
@@ -159,43 +147,19 @@ final class TailReader {
         }
     }
 
-    /**
-     * Registers a filter and encoding for which new records must be decoded. If a read is already being decoded or
-     * delivered without it, returns that read's sequence number, and otherwise 0.
-     */
-    synchronized long add(View view) {
-        interests.add(view);
-        return passing ? begun : 0;
-    }
-
-    synchronized void remove(View view) {
-        interests.remove(view);
-    }
-
-    /**
-     * Records that the decoding of a read begins. Returns the read's start position, or null if the reader is closed.
-     */
-    private synchronized @Nullable Position begin() {
-        if (closed) {
-            return null;
-        }
-        begun++;
-        passing = true;
-        return position;
-    }
-
-    /** The sequence number of a decoded read, and the tails that receive it. */
-    private record Telling(List<Tail> tails, long number) {}
-
-    private synchronized Telling tell(Pass pass) {
+    private synchronized void handOut(Pass pass, FollowedTopic.Version version) {
         position = pass.next();
-        handedOut = begun;
-        unserved.set(tails.size() + 1);
-        return new Telling(List.copyOf(tails), begun);
+        unserved.set(1);
+        for (Tail tail : tails) {
+            if (!tail.skip(pass, version)) {
+                unserved.incrementAndGet();
+                tail.execute(() -> tail.serve(pass, version));
+            }
+        }
     }
 
-    private synchronized void over() {
-        passing = false;
+    private synchronized void report(PartitionState state) {
+        tails.forEach(tail -> tail.execute(() -> tail.report(state)));
     }
 
     /** Returns the position of the next read, or null if the reader is closed. */
@@ -208,52 +172,91 @@ final class TailReader {
         if (at == null) {
             return;
         }
+        if (failures > 0 && visibleEnd >= 0 && at.offset() >= visibleEnd) {
+            failures = 0;
+            report(PartitionState.LIVE);
+        }
+        // A waiting read would not tell that the partition is back. A leader in doubt reports one offset too many.
+        boolean probes = failures > 0 && visibleEnd <= at.offset() + 1;
         gate = new ReadGate(1);
         reading = true;
-        LogReads.askNearby(home.logs(), partition, at, gate, SteadyClock.nowMs() + WAIT_MS, READ_BYTES)
-                .onSuccess(this::found)
-                .onFailure(this::failed);
+        Read read = LogReads.read(partition, at, gate, probes ? 0 : home.later().nowMs() + WAIT_MS, READ_BYTES);
+        home.logs().readKeys(partition, read.anyReplica(), topic).onComplete(found -> found(at, found), this::failed);
     }
 
     private void failed(Throwable failure) {
         reading = false;
-        LogReads.unavailable(partition, failure);
-        end();
+        if (failures == 0) {
+            LogReads.unavailable(partition, failure);
+        }
+        retry();
     }
 
-    /**
-     * Handles the result of a read. An error or a diverged log closes this reader: each subscriber then reads on its
-     * own, and handles the problem for its own position.
-     */
-    private void found(Read.Result result) {
+    /** The first failure is not reported, because it usually means only that the leader has changed. */
+    private void retry() {
+        visibleEnd = -1;
+        if (!exists.test(partition.topicId())) {
+            end();
+        } else if (failures++ == 0) {
+            home.inNextRound(this::read);
+        } else {
+            report(PartitionState.OFFLINE);
+            long delayMs = Math.min(MAX_RETRY_MS, RETRY_MS << Math.min(10, failures - 2));
+            home.later().after(TimeUnit.MILLISECONDS.toNanos(delayMs), this::read);
+        }
+    }
+
+    private void found(Position at, KeyedResult found) {
         reading = false;
-        boolean bad = result.error() != Errors.NONE || result.diverging() != null;
-        Position at = bad || result.records().isEmpty() ? null : begin();
-        if (at != null) {
-            Supplier<Pass> work = LogReads.decodingForAll(partition, at, CHUNK, interests, result);
-            int sizeBytes = result.records().sizeBytes();
-            RegistryLag.retrying(() -> home.unpack(work, sizeBytes))
-                    .onSuccess(pass -> unpacked(at, pass))
-                    .onFailure(this::failed);
+        Read.Result result = found.result();
+        Errors error = result.error();
+        if (error == Errors.NONE
+                && result.diverging() == null
+                && !result.records().isEmpty()
+                && place() != null) {
+            visibleEnd = result.lastStableOffset();
+            FollowedTopic.Version version = topic.versionOf(found);
+            decode(at, result).onComplete(pass -> unpacked(at, pass, version), failure -> {
+                LogReads.unavailable(partition, failure);
+                end();
+            });
             return;
         }
         result.records().release();
-        if (bad) {
+        if (error == Errors.OFFSET_OUT_OF_RANGE || error == Errors.CORRUPT_MESSAGE || result.diverging() != null) {
             end();
+        } else if (error != Errors.NONE) {
+            retry();
         } else {
+            visibleEnd = at.offset();
             home.inNextRound(this::read);
         }
     }
 
-    private void unpacked(Position at, Pass pass) {
+    private Future<Pass> decode(Position at, Read.Result result) {
+        List<Read.AbortedTransaction> aborted = Objects.requireNonNullElse(result.aborted(), List.of());
+        Supplier<ByteBuffer> copy = LogReads.copyOnce(result.records());
+        Supplier<SharedDecoder> decoder = () -> new SharedDecoder(partition, topic.interests(), at, CHUNK, aborted);
+        try {
+            Pass pass = TailHome.isSmall(result.records()) ? decoder.get().decodeIfCheap(copy.get()) : null;
+            if (pass != null) {
+                return Future.succeededFuture(pass);
+            }
+        } catch (RuntimeException damaged) {
+            return Future.failedFuture(damaged);
+        }
+        return RegistryLag.retrying(() -> home.unpack(
+                () -> decoder.get().decode(copy.get()), result.records().sizeBytes()));
+    }
+
+    private void unpacked(Position at, Pass pass, FollowedTopic.Version version) {
         if (pass.next().offset() <= at.offset()) {
             // The read has made no progress. Close, so that the subscribers fall back to their own reads, which back
             // off.
             end();
             return;
         }
-        Telling telling = tell(pass);
-        telling.tails.forEach(tail -> tail.execute(() -> tail.serve(pass, telling.number)));
+        handOut(pass, version);
         home.inNextRound(this::served);
     }
 
@@ -263,7 +266,6 @@ final class TailReader {
      */
     void served() {
         if (unserved.decrementAndGet() == 0) {
-            over();
             home.execute(this::read);
         }
     }
@@ -276,11 +278,11 @@ final class TailReader {
                 return;
             }
             closed = true;
-            passing = false;
             all = List.copyOf(tails);
             tails.clear();
         }
-        onClose.run();
-        all.forEach(tail -> tail.execute(tail::end));
+        topic.readers().remove(partition);
+        boolean isDeleted = !exists.test(partition.topicId());
+        all.forEach(tail -> tail.execute(() -> tail.end(isDeleted)));
     }
 }

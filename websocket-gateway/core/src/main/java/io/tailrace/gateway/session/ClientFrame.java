@@ -45,6 +45,7 @@ public sealed interface ClientFrame {
      * @param bytes the initial credit
      * @param presence a JSON object for presence lists; empty to stay unlisted
      * @param decode whether records that name a schema also come as JSON; if empty, they do in the JSON sub-protocol
+     * @param compact true if the client accepts one token, and one notice, for many partitions
      */
     record Subscribe(
             long id,
@@ -58,7 +59,8 @@ public sealed interface ClientFrame {
             long records,
             long bytes,
             Optional<String> presence,
-            Optional<Boolean> decode)
+            Optional<Boolean> decode,
+            boolean compact)
             implements ClientFrame {
 
         /** Creates a subscription that leaves it to the sub-protocol whether records are decoded with their schemas. */
@@ -74,7 +76,20 @@ public sealed interface ClientFrame {
                 long records,
                 long bytes,
                 Optional<String> presence) {
-            this(id, topic, partitions, group, from, filter, pace, format, records, bytes, presence, Optional.empty());
+            this(
+                    id,
+                    topic,
+                    partitions,
+                    group,
+                    from,
+                    filter,
+                    pace,
+                    format,
+                    records,
+                    bytes,
+                    presence,
+                    Optional.empty(),
+                    false);
         }
 
         /** Creates a subscription whose subscriber does not appear in presence lists. */

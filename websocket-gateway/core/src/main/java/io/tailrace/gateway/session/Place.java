@@ -40,6 +40,9 @@ final class Place {
      */
     long currentMs;
 
+    /** True once a sampled subscription has had new records here, so that it must keep {@link #currentMs}. */
+    boolean isSampled;
+
     /**
      * Whether the partition was removed from the subscription while a read or look-up was in flight. It is dropped when
      * the result arrives.

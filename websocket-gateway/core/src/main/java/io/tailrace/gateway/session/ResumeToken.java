@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
  * A subscriber's position as a text, with which it can resume on any node. It grants no rights: the client must still be allowed
@@ -23,10 +27,25 @@ import org.apache.kafka.common.Uuid;
  *        8-15    offset of the next record
  *       16-23    timestamp of the last record seen, ms since 1970, or -1: where to look if the topic is another by now
  * </pre>
+ *
+ * <p>The compact form has the version 3, as 2 begins the token of a table. Nodes before 0.6.0 reject it. Each partition has these
+ * unsigned varints:
+ *
+ * <pre>
+ *  partition * 2, plus 1 if there is a timestamp
+ *  leader epoch + 1
+ *  offset
+ *  timestamp, if any
+ * </pre>
  */
 public record ResumeToken(Uuid topicId, List<Mark> marks) {
 
+    /** The most positions in the tokens of one frame. A compact one takes twenty times its size when it is parsed. */
+    public static final int MAX_MARKS = 1 << 16;
+
     private static final byte VERSION = 1;
+    private static final byte COMPACT = 3;
+    private static final int MAX_COMPACT_MARK_BYTES = 28;
     private static final int HEAD_BYTES = 17;
     private static final int MARK_BYTES = 24;
 
@@ -35,6 +54,27 @@ public record ResumeToken(Uuid topicId, List<Mark> marks) {
 
     public ResumeToken {
         marks = List.copyOf(marks);
+    }
+
+    /** Returns a token without timestamps. */
+    public static ResumeToken of(Uuid topicId, Map<Integer, Position> positions) {
+        List<Mark> marks = new ArrayList<>(positions.size());
+        positions.forEach((partition, position) -> marks.add(new Mark(partition, position, -1)));
+        return new ResumeToken(topicId, marks);
+    }
+
+    public String compactText() {
+        ByteBuffer bytes = ByteBuffer.allocate(HEAD_BYTES + MAX_COMPACT_MARK_BYTES * marks.size());
+        bytes.put(COMPACT).putLong(topicId.getMostSignificantBits()).putLong(topicId.getLeastSignificantBits());
+        for (Mark mark : marks) {
+            ByteUtils.writeUnsignedVarlong(2L * mark.partition + (mark.timestampMs < 0 ? 0 : 1), bytes);
+            ByteUtils.writeUnsignedVarlong(mark.position.leaderEpoch() + 1L, bytes);
+            ByteUtils.writeUnsignedVarlong(mark.position.offset(), bytes);
+            if (mark.timestampMs >= 0) {
+                ByteUtils.writeUnsignedVarlong(mark.timestampMs, bytes);
+            }
+        }
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(bytes.array(), bytes.position()));
     }
 
     public String text() {
@@ -51,27 +91,55 @@ public record ResumeToken(Uuid topicId, List<Mark> marks) {
 
     /** Parses a token; empty if the text is not one. */
     public static Optional<ResumeToken> parse(String text) {
-        byte[] decoded;
         try {
-            decoded = Base64.getUrlDecoder().decode(text);
-        } catch (IllegalArgumentException notBase64) {
+            return read(ByteBuffer.wrap(Base64.getUrlDecoder().decode(text)));
+        } catch (IllegalArgumentException | BufferUnderflowException | ArithmeticException malformed) {
             return Optional.empty();
         }
-        if (decoded.length < HEAD_BYTES || (decoded.length - HEAD_BYTES) % MARK_BYTES != 0 || decoded[0] != VERSION) {
+    }
+
+    private static Optional<ResumeToken> read(ByteBuffer bytes) {
+        byte version = bytes.get();
+        if (version != VERSION && version != COMPACT) {
             return Optional.empty();
         }
-        ByteBuffer bytes = ByteBuffer.wrap(decoded, 1, decoded.length - 1);
         Uuid topicId = new Uuid(bytes.getLong(), bytes.getLong());
         List<Mark> marks = new ArrayList<>();
         while (bytes.hasRemaining()) {
-            int partition = bytes.getInt();
-            int leaderEpoch = bytes.getInt();
-            Mark mark = new Mark(partition, new Position(bytes.getLong(), leaderEpoch), bytes.getLong());
-            if (partition < 0 || mark.position.offset() < 0 || leaderEpoch < Position.NO_EPOCH) {
+            Mark mark = version == COMPACT ? readCompactMark(bytes) : readMark(bytes);
+            if (mark.partition < 0
+                    || mark.position.offset() < 0
+                    || mark.position.leaderEpoch() < Position.NO_EPOCH
+                    || marks.size() == MAX_MARKS) {
                 return Optional.empty();
             }
             marks.add(mark);
         }
         return Optional.of(new ResumeToken(topicId, marks));
+    }
+
+    private static Mark readMark(ByteBuffer bytes) {
+        int partition = bytes.getInt();
+        int leaderEpoch = bytes.getInt();
+        return new Mark(partition, new Position(bytes.getLong(), leaderEpoch), bytes.getLong());
+    }
+
+    private static Mark readCompactMark(ByteBuffer bytes) {
+        long first = readVarint(bytes);
+        int leaderEpoch = Math.toIntExact(readVarint(bytes) - 1);
+        Position position = new Position(readVarint(bytes), leaderEpoch);
+        return new Mark(Math.toIntExact(first / 2), position, first % 2 == 0 ? -1 : readVarint(bytes));
+    }
+
+    private static long readVarint(ByteBuffer bytes) {
+        long value = 0;
+        for (int shift = 0; shift < Long.SIZE - 1; shift += 7) {
+            byte next = bytes.get();
+            value |= (next & 0x7fL) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+        throw new IllegalArgumentException("a varint has more than 63 bits");
     }
 }

@@ -37,7 +37,7 @@ public sealed interface ServerFrame {
             implements ServerFrame {
 
         public static final List<String> FEATURES =
-                List.of("keyPartitions", "keys", "last", "presence", "schemas", "signals", "table", "value");
+                List.of("compact", "keyPartitions", "keys", "last", "presence", "schemas", "signals", "table", "value");
 
         /** Creates a welcome frame that announces all features of this version. */
         public Welcome(
@@ -58,9 +58,14 @@ public sealed interface ServerFrame {
      *
      * @param tokens the resume tokens of the partitions whose start position is known
      * @param member the subscriber's id in presence lists; empty if it is not listed
+     * @param compactToken replaces the tokens, unless it is empty
      */
-    record Subscribed(long id, Map<Integer, Token> tokens, String member, Optional<Older> history)
+    record Subscribed(long id, Map<Integer, Token> tokens, String member, Optional<Older> history, String compactToken)
             implements ServerFrame {
+
+        public Subscribed(long id, Map<Integer, Token> tokens, String member, Optional<Older> history) {
+            this(id, tokens, member, history, "");
+        }
 
         /**
          * Confirms a subscription that did not ask for the last N records, and so gets no information about older ones.
@@ -77,6 +82,12 @@ public sealed interface ServerFrame {
 
     /** The subscription has skipped ahead to these positions, because no record before them matches its filter. */
     record Advanced(long id, Map<Integer, Token> tokens) implements ServerFrame {}
+
+    /** Like {@link Advanced}, with one token for all partitions. */
+    record CompactAdvanced(long id, String token) implements ServerFrame {}
+
+    /** Stands for one {@link State} with the state "live" for each of the partitions. */
+    record Live(long id, List<Integer> partitions) implements ServerFrame {}
 
     /** A partition was added to the subscription. The token holds its start position. */
     record Assigned(long id, int partition, Token token) implements ServerFrame {}

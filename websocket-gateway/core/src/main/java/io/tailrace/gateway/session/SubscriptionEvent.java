@@ -46,6 +46,14 @@ public sealed interface SubscriptionEvent<B> {
      */
     record TailMissed<B>(int partition, Position served) implements SubscriptionEvent<B> {}
 
+    /** The partition's tail has reached the position at which the subscription joined, and keeps it from now on. */
+    record TailReached<B>(int partition) implements SubscriptionEvent<B> {}
+
+    /** The partition's tail is offline, or live again. The subscription stays in it. */
+    record TailState<B>(int partition, PartitionState state) implements SubscriptionEvent<B> {}
+
+    record TopicDeleted<B>() implements SubscriptionEvent<B> {}
+
     /** The subscriber has granted more credit. */
     record CreditAdded<B>(long records, long bytes) implements SubscriptionEvent<B> {}
 

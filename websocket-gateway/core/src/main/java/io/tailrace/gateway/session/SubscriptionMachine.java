@@ -4,8 +4,10 @@ package io.tailrace.gateway.session;
 import io.tailrace.cluster.machine.Machine;
 import io.tailrace.gateway.session.Place.Phase;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * from then on delivers its matching records. A chunk is taken only if the credit covers it and no matching record lies between
  * the position and its start. Otherwise the subscription reads on its own from the same position. Either way each record arrives
  * once, in order.
+ *
+ * <p><b>Shared positions.</b> Once the shared read has reached the subscription's position, the machine keeps only one bit for the
+ * partition. The event that takes it out of the shared read brings the position back.
  *
  * <p><b>Partitions are independent.</b> An unreadable partition is reported and retried while the others continue. Reads take
  * turns and share the credit.
@@ -54,16 +59,26 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     /** Maximum concurrent reads of one subscription. With {@link #READ_BYTES}, it bounds the subscription's memory. */
     static final int PARALLEL_READS = 4;
 
+    private static final StartPoint LATEST = new StartPoint.Latest();
+
     private final Credit credit;
     private final long everyMs;
     private final Map<Integer, Place> places = new TreeMap<>();
-    private final List<Place> turns = new ArrayList<>();
+
+    /** The partitions that are TAILING without a {@link Place}. */
+    private final BitSet shared = new BitSet();
+
+    /** The shared partitions that were reported as offline; null until there is one. */
+    private @Nullable BitSet offline;
+
+    /** The latest {@link Place#currentMs} of the shared partitions. */
+    private long sharedMs = Long.MIN_VALUE;
+
+    /** The partitions that are WAITING. */
+    private final BitSet turns = new BitSet();
 
     /** The effects of the current step; null if there are none, so that idle subscriptions keep no list. */
     private @Nullable List<SubscriptionEffect<B>> effects;
-
-    /** Caches the last result of {@link #place}, because consecutive events usually concern the same partition. */
-    private @Nullable Place recent;
 
     /** Gap and state notices that are held back until the subscription has been confirmed to the client. */
     private List<SubscriptionEffect<B>> early = new ArrayList<>();
@@ -91,7 +106,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         this.everyMs = pace.everyMs();
     }
 
-    /** Returns the position of each partition that has a known start. */
+    /** Returns the position of each partition that has a known start, unless its tail keeps the position. */
     public Map<Integer, Position> positions() {
         Map<Integer, Position> known = new TreeMap<>();
         places.forEach((partition, place) -> {
@@ -101,6 +116,11 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             }
         });
         return known;
+    }
+
+    /** Returns the number of partitions for which the subscription has state of its own. */
+    public int ownPartitions() {
+        return places.size();
     }
 
     public Credit credit() {
@@ -120,8 +140,11 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             case SubscriptionEvent.Located<B> it -> onLocated(place(it.partition()), it.position());
             case SubscriptionEvent.NotLocated<B> it -> onNotLocated(place(it.partition()), it.why());
             case SubscriptionEvent.ReadDone<B> it -> onReadDone(place(it.partition()), it.outcome());
-            case SubscriptionEvent.TailArrived<B> it -> onTailArrived(place(it.partition()), it.chunk());
-            case SubscriptionEvent.TailMissed<B> it -> onTailMissed(place(it.partition()), it.served());
+            case SubscriptionEvent.TailArrived<B> it -> onTailArrived(it.partition(), it.chunk());
+            case SubscriptionEvent.TailMissed<B> it -> onTailMissed(unshare(it.partition(), it.served()), it.served());
+            case SubscriptionEvent.TailReached<B> it -> share(it.partition());
+            case SubscriptionEvent.TailState<B> it -> onTailState(it.partition(), it.state());
+            case SubscriptionEvent.TopicDeleted<B> it -> end();
             case SubscriptionEvent.CreditAdded<B> it -> credit.add(it.records(), it.bytes());
             case SubscriptionEvent.SocketFilled<B> it -> writable = false;
             case SubscriptionEvent.SocketDrained<B> it -> writable = true;
@@ -152,15 +175,19 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         if (closed || waiting > 0 || everyMs > 0 || !writable || chunk.isEmpty()) {
             return false;
         }
-        Place place = place(partition);
-        if (place.phase != Phase.TAILING
-                || !place.isKnown()
-                || place.offset() > chunk.from().offset()
-                || !credit.covers(chunk.recordCount(), chunk.bytes())) {
+        if (!credit.covers(chunk.recordCount(), chunk.bytes())) {
             return false;
         }
+        if (!shared.get(partition)) {
+            Place place = place(partition);
+            if (place.phase != Phase.TAILING
+                    || !place.isKnown()
+                    || place.offset() > chunk.from().offset()) {
+                return false;
+            }
+            place.moveTo(chunk.next());
+        }
         credit.spend(chunk.recordCount(), chunk.bytes());
-        place.moveTo(chunk.next());
         return true;
     }
 
@@ -201,9 +228,9 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     private void onAdded(Map<Integer, StartPoint> starts) {
         new TreeMap<>(starts).forEach((partition, start) -> {
             Place place = places.get(partition);
-            if (place == null) {
+            if (place == null && !shared.get(partition)) {
                 add(partition, start);
-            } else if (place.removed) {
+            } else if (place != null && place.removed) {
                 place.again = start;
             }
         });
@@ -214,6 +241,10 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
      * mistaken for that of a later request.
      */
     private void onRemoved(int partition) {
+        if (shared.get(partition)) {
+            shared.clear(partition);
+            decide(new SubscriptionEffect.LeaveTail<>(partition));
+        }
         Place place = places.get(partition);
         if (place == null) {
             return;
@@ -232,9 +263,6 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     private void drop(Place place) {
         phase(place, Phase.LOCATING);
         places.remove(place.partition);
-        recent = null;
-        turns.remove(place);
-        turn = 0;
         if (place.again != null) {
             add(place.partition, place.again);
         }
@@ -243,7 +271,6 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     private void add(int partition, StartPoint start) {
         Place place = new Place(partition, start, opened);
         places.put(partition, place);
-        turns.add(place);
         unanswered += place.late ? 0 : 1;
         decide(new SubscriptionEffect.Locate<>(partition, start));
     }
@@ -294,6 +321,16 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             decide(new SubscriptionEffect.TellOpened<>());
             early.forEach(this::decide);
             early = List.of();
+            if (writable && credit.isLeft()) {
+                places.values().forEach(this::joinIfAtEnd);
+            }
+        }
+    }
+
+    /** The end that a look-up has just found needs no read to confirm it. */
+    private void joinIfAtEnd(Place place) {
+        if (place.phase == Phase.WAITING && place.start instanceof StartPoint.Latest) {
+            join(place, Position.at(place.offset()));
         }
     }
 
@@ -365,8 +402,64 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         } else if (range.endOffset() >= 0 && position.offset() > range.endOffset()) {
             place.moveTo(Position.at(range.endOffset()));
             gap(place, position.offset(), range.endOffset(), GapReason.TRUNCATION);
+        } else if (position.offset() == range.logStartOffset() && position.leaderEpoch() != Position.NO_EPOCH) {
+            place.moveTo(Position.at(position.offset())); // Retention has deleted the epoch, but no unread record.
         } else {
             retry(place); // The offset is within the log's range again, so retry the read.
+        }
+    }
+
+    private void share(int partition) {
+        Place place = places.get(partition);
+        if (place != null && place.phase == Phase.TAILING && !place.isSampled) {
+            places.remove(partition);
+            shared.set(partition);
+            sharedMs = Math.max(sharedMs, place.currentMs);
+            setOffline(partition, place.reportedState == PartitionState.OFFLINE);
+        }
+    }
+
+    /** Returns a partition's place. If it was shared, it gets a new one at the position of its tail. */
+    private Place unshare(int partition, Position at) {
+        if (shared.get(partition)) {
+            shared.clear(partition);
+            Place place = new Place(partition, LATEST, false);
+            place.moveTo(at);
+            place.phase = Phase.TAILING;
+            place.reportedState = sharedState(partition);
+            place.currentMs = sharedMs;
+            places.put(partition, place);
+        }
+        return place(partition);
+    }
+
+    private PartitionState sharedState(int partition) {
+        return offline != null && offline.get(partition) ? PartitionState.OFFLINE : PartitionState.LIVE;
+    }
+
+    private void setOffline(int partition, boolean isOffline) {
+        if (offline == null && isOffline) {
+            offline = new BitSet();
+        }
+        if (offline != null) {
+            offline.set(partition, isOffline);
+        }
+    }
+
+    private void onTailState(int partition, PartitionState state) {
+        if (!shared.get(partition)) {
+            state(place(partition), state);
+        } else if (state != sharedState(partition)) {
+            setOffline(partition, state == PartitionState.OFFLINE);
+            tell(new SubscriptionEffect.TellState<>(partition, state));
+        }
+    }
+
+    private void onTailArrived(int partition, Chunk<B> chunk) {
+        boolean wasShared = shared.get(partition);
+        onTailArrived(unshare(partition, chunk.from()), chunk);
+        if (wasShared) {
+            share(partition);
         }
     }
 
@@ -399,6 +492,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
 
     /** Postpones reading a partition that has new records until the sampling interval has passed. */
     private void pause(Place place) {
+        place.isSampled = true;
         long leftMs = place.currentMs + everyMs - nowMs;
         if (leftMs > 0) {
             phase(place, Phase.PAUSING);
@@ -439,6 +533,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
 
     private void phase(Place place, Phase next) {
         waiting += (next == Phase.WAITING ? 1 : 0) - (place.phase == Phase.WAITING ? 1 : 0);
+        turns.set(place.partition, next == Phase.WAITING);
         place.phase = next;
     }
 
@@ -467,6 +562,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
 
     private void onClosed() {
         closed = true;
+        shared.stream().forEach(partition -> decide(new SubscriptionEffect.LeaveTail<>(partition)));
         for (Place place : places.values()) {
             if (place.phase == Phase.TAILING) {
                 decide(new SubscriptionEffect.LeaveTail<>(place.partition));
@@ -490,30 +586,22 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         if (waiting == 0 || closed || !opened || !writable || !credit.isLeft()) {
             return;
         }
-        for (int i = turns.size(); i > 0 && waiting > 0 && reading < PARALLEL_READS && credit.isLeft(); i--) {
-            Place place = turns.get(turn);
-            turn = (turn + 1) % turns.size();
-            Position position = place.phase == Phase.WAITING ? place.position() : null;
-            if (position != null) {
-                Credit.Grant grant = credit.reserve(READ_RECORDS, READ_BYTES, waiting);
-                place.grant = grant;
-                phase(place, Phase.READING);
-                reading++;
-                decide(new SubscriptionEffect.ReadAt<>(place.partition, position, grant));
-            }
+        while (waiting > 0 && reading < PARALLEL_READS && credit.isLeft()) {
+            Place place = place(turns.nextSetBit(turn < turns.length() ? turn : 0));
+            turn = place.partition + 1;
+            Credit.Grant grant = credit.reserve(READ_RECORDS, READ_BYTES, waiting);
+            place.grant = grant;
+            phase(place, Phase.READING);
+            reading++;
+            decide(new SubscriptionEffect.ReadAt<>(place.partition, Objects.requireNonNull(place.position()), grant));
         }
     }
 
     private Place place(int partition) {
-        Place last = recent;
-        if (last != null && last.partition == partition) {
-            return last;
-        }
         Place place = places.get(partition);
         if (place == null) {
             throw new IllegalArgumentException("partition " + partition + " is not subscribed to");
         }
-        recent = place;
         return place;
     }
 }

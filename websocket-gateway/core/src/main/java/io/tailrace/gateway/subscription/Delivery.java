@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A subscription to records or to a table, as its connection sees it. Belongs to the connection's event loop. */
 public interface Delivery {
-    /** The heap for each further key of a filter, in each partition. */
+    /** The heap for each further key of a filter. */
     int KEY_BYTES = 200;
 
     /** Reserves the memory of a subscription, or returns null if the node or the user has none left. */
@@ -23,7 +23,18 @@ public interface Delivery {
         KeyScope scope = filter.keys();
         long furtherKeys =
                 scope == null ? 0 : scope.keys().size() + scope.beginnings().size() - 1;
-        return GatewayMemory.subscriptionBytes(partitions) + KEY_BYTES * furtherKeys * partitions;
+        return GatewayMemory.subscriptionBytes(partitions) + KEY_BYTES * furtherKeys;
+    }
+
+    /** Estimates in how many of the partitions a filter matches records. Most producers keep a key in one. */
+    static int partitionsWithRecords(Filter filter, int partitions) {
+        KeyScope scope = filter.keys();
+        if (filter.key() != null) {
+            return 1;
+        }
+        return scope == null || !scope.beginnings().isEmpty()
+                ? partitions
+                : Math.min(partitions, scope.keys().size());
     }
 
     String topic();

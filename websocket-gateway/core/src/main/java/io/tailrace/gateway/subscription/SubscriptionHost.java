@@ -4,12 +4,14 @@ package io.tailrace.gateway.subscription;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.log.Membership;
 import io.tailrace.gateway.log.TailMember;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Pace;
+import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ReadOutcome;
@@ -62,6 +64,14 @@ public final class SubscriptionHost implements TailMember, Delivery {
      */
     private @Nullable List<Buffer> held;
 
+    /** Null while the shared reads need not look for this subscriber's records. */
+    private @Nullable Membership membership;
+
+    /** The number of partitions that the subscription has or may be assigned, and that {@link #memory} is charged for. */
+    private int subscribedPartitions;
+
+    private int chargedPartitions;
+
     private boolean running;
     private boolean waitsForMemory;
     private boolean opened;
@@ -96,6 +106,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
         this.view = view;
         this.outlet = outlet;
         this.form = new LogReads.Form(view, pace.latestPerKey());
+        this.subscribedPartitions = topic.partitions().size();
         this.machine = new SubscriptionMachine<>(credit, pace);
     }
 
@@ -106,6 +117,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
     public void follow(Partitions choice) {
         followed = choice;
         partitionCount = topic.partitions().size();
+        subscribedPartitions = choice.among(partitionCount).size();
         loop.growth().add(topic.id(), this);
     }
 
@@ -115,7 +127,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
         }
         Map<Integer, StartPoint> added = new TreeMap<>();
         followed.among(count).forEach(partition -> added.put(partition, new StartPoint.Earliest()));
-        memory.resize(Delivery.heapBytes(view.filter(), added.size()));
+        subscribedPartitions = added.size();
         followed.among(partitionCount).forEach(added::remove);
         partitionCount = count;
         if (!added.isEmpty()) {
@@ -128,12 +140,63 @@ public final class SubscriptionHost implements TailMember, Delivery {
             return; // The client disconnected while the start positions were being looked up.
         }
         opened = true;
+        registerKeys();
         loop.metrics().subscriptions(1);
         loop.users().audience().subscriptions(topic.name(), 1);
         if (isFull()) {
             on(new SubscriptionEvent.SocketFilled<>());
         }
         on(new SubscriptionEvent.Opened<>(starts));
+    }
+
+    /** Keys cost the shared reads little. If these know them early, the subscriber misses no read when it joins. */
+    private void registerKeys() {
+        if (opened && !left && view.filter().restrictsKey()) {
+            membership();
+        }
+    }
+
+    private Membership membership() {
+        if (membership == null) {
+            membership = loop.tails().register(this, topic.id(), view);
+        }
+        return membership;
+    }
+
+    private void unregister() {
+        if (membership != null) {
+            membership.close();
+            membership = null;
+        }
+    }
+
+    private void leaveTail(int partition) {
+        if (membership != null) {
+            membership.leave(partition);
+            if (membership.isIdle() && !view.filter().restrictsKey()) {
+                unregister();
+            }
+        }
+    }
+
+    /** Charges the partitions that have state of their own, and those that would get it if the client stalled. */
+    private void charge() {
+        int partitions =
+                Math.max(machine.ownPartitions(), Delivery.partitionsWithRecords(view.filter(), subscribedPartitions));
+        if (confirmed && partitions != chargedPartitions) {
+            chargedPartitions = partitions;
+            memory.resize(Delivery.heapBytes(view.filter(), partitions));
+        }
+    }
+
+    /** Returns a new, sorted map of the positions before which the subscriber has all its records. */
+    public Map<Integer, Position> positions() {
+        Map<Integer, Position> positions = machine.positions();
+        if (membership != null) {
+            membership.served((partition, position) -> positions.merge(
+                    partition, position, (own, served) -> served.offset() > own.offset() ? served : own));
+        }
+        return positions;
     }
 
     /** Records of one partition that the search for the last N records found before the subscription opened. */
@@ -174,11 +237,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
         if (left || !opened || view.filter().isAll() || outlet.isFull()) {
             return;
         }
-        Map<Integer, Position> positions = machine.positions();
-        positions.replaceAll((partition, own) -> {
-            Position served = loop.tails().served(this, key(partition), view);
-            return served != null && served.offset() > own.offset() ? served : own;
-        });
+        Map<Integer, Position> positions = positions();
         long sum = positions.values().stream().mapToLong(Position::offset).sum();
         if (confirmed && sum != reportedSum) {
             reportedSum = sum;
@@ -205,15 +264,14 @@ public final class SubscriptionHost implements TailMember, Delivery {
     @Override
     public void widen(Filter wider) {
         Map<Integer, Position> served = new TreeMap<>();
-        for (int partition : machine.positions().keySet()) {
-            Position position = loop.tails().served(this, key(partition), view);
-            if (position != null) {
-                served.put(partition, position);
-                loop.tails().leave(this, key(partition), view);
-            }
+        if (membership != null) {
+            membership.served(served::put);
         }
+        unregister();
         view = view.with(wider);
-        memory.resize(Delivery.heapBytes(wider, Math.max(1, machine.positions().size())));
+        registerKeys();
+        chargedPartitions = 0;
+        charge();
         form = new LogReads.Form(view, form.latestPerKey());
         served.forEach(this::onTailMissed);
     }
@@ -294,6 +352,21 @@ public final class SubscriptionHost implements TailMember, Delivery {
         on(new SubscriptionEvent.TailMissed<>(partition, served));
     }
 
+    @Override
+    public void onTailReached(int partition) {
+        on(new SubscriptionEvent.TailReached<>(partition));
+    }
+
+    @Override
+    public void onTailState(int partition, PartitionState state) {
+        on(new SubscriptionEvent.TailState<>(partition, state));
+    }
+
+    @Override
+    public void onTopicDeleted() {
+        on(new SubscriptionEvent.TopicDeleted<>());
+    }
+
     private void on(SubscriptionEvent<Buffer> event) {
         if (running) {
             if (events == null) {
@@ -310,6 +383,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
             }
         }
         running = false;
+        charge();
     }
 
     private @Nullable SubscriptionEvent<Buffer> nextEvent() {
@@ -342,11 +416,11 @@ public final class SubscriptionHost implements TailMember, Delivery {
                                 onRead(it.partition(), asked.equals(form) ? outcome : new ReadOutcome.Skipped<>()));
             }
             case SubscriptionEffect.JoinTail<Buffer> it -> {
-                if (!loop.tails().join(this, key(it.partition()), view, it.position())) {
+                if (!left && !membership().join(key(it.partition()), it.position())) {
                     on(new SubscriptionEvent.TailMissed<>(it.partition(), it.position()));
                 }
             }
-            case SubscriptionEffect.LeaveTail<Buffer> it -> loop.tails().leave(this, key(it.partition()), view);
+            case SubscriptionEffect.LeaveTail<Buffer> it -> leaveTail(it.partition());
             case SubscriptionEffect.Deliver<Buffer> it -> deliver(it.partition(), it.chunk());
             case SubscriptionEffect.SendGap<Buffer> it ->
                 outlet.gap(it.partition(), it.fromOffset(), it.toOffset(), it.reason());
@@ -388,6 +462,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
         releaseHeld();
         if (!left) {
             left = true;
+            unregister();
             memory.close();
             loop.growth().remove(topic.id(), this);
             loop.metrics().subscriptions(opened ? -1 : 0);

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
@@ -47,7 +48,13 @@ public final class BatchScan {
     private int epoch;
 
     /** The keys whose records the visitor needs; null for all records. */
-    private @Nullable KeyIndex<?> keys;
+    private @Nullable Predicate<@Nullable ByteBuffer> keys;
+
+    /** All those keys, if they can be listed. */
+    private @Nullable Set<ByteBuffer> exact;
+
+    private int batchEpoch;
+    private boolean hasOmitted;
 
     /** The offsets of the current excerpt that may have those keys; null if they are not known. */
     private @Nullable NavigableSet<Long> candidates;
@@ -61,7 +68,22 @@ public final class BatchScan {
 
     /** Makes the scan skip the records of all other keys. Those of uncompressed batches are then not even parsed. */
     void restrictTo(KeyIndex<?> needed) {
+        keys = needed::covers;
+        exact = needed.exactKeys();
+    }
+
+    void restrictTo(Predicate<@Nullable ByteBuffer> needed) {
         keys = needed;
+    }
+
+    /** Returns true if a record was too large for this node's heap. */
+    boolean hasOmitted() {
+        return hasOmitted;
+    }
+
+    /** Returns the position from which a read begins with the record that is being visited. */
+    Position positionOf(Record record) {
+        return new Position(record.offset(), record.offset() == offset ? epoch : batchEpoch);
     }
 
     /** Receives records in offset order. */
@@ -92,7 +114,6 @@ public final class BatchScan {
 
     /** Passes the committed records of consecutive excerpts to the visitor, until it stops the scan. */
     void run(List<Excerpt> excerpts, Visitor visitor) {
-        Set<ByteBuffer> exact = keys == null ? null : keys.exactKeys();
         for (Excerpt excerpt : excerpts) {
             candidates = exact == null ? null : excerpt.offsetsOf(exact);
             Position end = excerpt.end();
@@ -132,9 +153,11 @@ public final class BatchScan {
         if (wanted > batch.lastOffset()) {
             return true;
         }
+        batchEpoch = batch.partitionLeaderEpoch();
         try {
             return batch.isCompressed() ? runCompressed(batch, view, visitor) : runUncompressed(view, visitor);
         } catch (InvalidRecordException tooLarge) {
+            hasOmitted = true;
             LOG.warn(
                     "HTTP clients do not get the records from offset {} to {}: {}. A larger heap (TAILRACE_HEAP) unpacks larger records",
                     offset,
@@ -148,7 +171,7 @@ public final class BatchScan {
         long last = batch.lastOffset();
         for (RecordView record = new RecordView(batch); wanted <= last && record.next(); ) {
             if (record.offset() >= wanted) {
-                boolean isNeeded = keys == null || keys.covers(record.key());
+                boolean isNeeded = keys == null || keys.test(record.key());
                 if (isNeeded && !visitor.visit(frames.wrap(record.toRecord()))) {
                     return false;
                 }
@@ -165,7 +188,7 @@ public final class BatchScan {
             while (wanted <= last && records.hasNext()) {
                 Record record = records.next();
                 if (record.offset() >= wanted) {
-                    boolean isNeeded = keys == null || keys.covers(record.key());
+                    boolean isNeeded = keys == null || keys.test(record.key());
                     if (isNeeded && !visitor.visit(frames.wrap(record))) {
                         return false;
                     }

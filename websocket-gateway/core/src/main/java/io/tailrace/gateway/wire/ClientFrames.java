@@ -95,6 +95,7 @@ public final class ClientFrames {
                         "format",
                         "credit",
                         "decode",
+                        "compact",
                         "presence")));
             case "table" -> table(fields);
             case "watch" -> {
@@ -244,7 +245,8 @@ public final class ClientFrames {
                 records,
                 bytes,
                 fields.has("presence") ? Optional.of(presence(fields.object("presence"))) : Optional.empty(),
-                fields.has("decode") ? Optional.of(fields.truth("decode")) : Optional.empty());
+                fields.has("decode") ? Optional.of(fields.truth("decode")) : Optional.empty(),
+                fields.has("compact") && fields.truth("compact"));
     }
 
     private static ClientFrame table(JsonFields fields) {
@@ -411,11 +413,17 @@ public final class ClientFrames {
     /** Parses resume tokens. */
     public static From.Tokens tokens(List<?> texts) {
         List<ResumeToken> tokens = new ArrayList<>(texts.size());
+        int marks = 0;
         for (Object text : texts) {
             tokens.add(
                     (text instanceof String token ? ResumeToken.parse(token) : java.util.Optional.<ResumeToken>empty())
                             .orElseThrow(() ->
                                     new BadFrameException(ErrorCode.INVALID_TOKEN, "not a token of this server")));
+            marks += tokens.getLast().marks().size();
+            if (marks > ResumeToken.MAX_MARKS) {
+                throw new BadFrameException(
+                        ErrorCode.INVALID_TOKEN, "the tokens have more than " + ResumeToken.MAX_MARKS + " positions");
+            }
         }
         return new From.Tokens(tokens);
     }

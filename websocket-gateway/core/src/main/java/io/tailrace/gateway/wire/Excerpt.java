@@ -85,7 +85,12 @@ public final class Excerpt {
                 && (at.leaderEpoch() == Position.NO_EPOCH || at.leaderEpoch() == epochBefore(at.offset()));
     }
 
-    private int epochBefore(long offset) {
+    /** Returns the offsets at which the leader epoch changes. The caller must not change the map. */
+    NavigableMap<Long, Integer> epochs() {
+        return epochs;
+    }
+
+    int epochBefore(long offset) {
         Map.Entry<Long, Integer> epoch = offset == from.offset() ? null : epochs.lowerEntry(offset);
         return epoch == null ? from.leaderEpoch() : epoch.getValue();
     }

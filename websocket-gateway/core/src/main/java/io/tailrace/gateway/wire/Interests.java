@@ -10,7 +10,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index of the filters and encodings ({@link View}s) of a partition's subscribers, which finds those that match a
+ * An index of the filters and encodings ({@link View}s) of a topic's subscribers, which finds those that match a
  * record. Views with a key filter are found by key, so ten thousand of them cost one lookup. The others are tested one
  * by one.
  *
@@ -33,6 +33,19 @@ public final class Interests {
     /** The number of views that want batches as they are stored. */
     private int stored;
 
+    /** The number of views that test more than the key. */
+    private int testing;
+
+    /** Receives the views that a record concerns. */
+    interface Matches {
+
+        /** @param loops has a bit for each event loop that may have subscribers of the view */
+        void onMatch(View view, long loops, Record record);
+
+        /** Called if the view's filter cannot be applied now, as while the schema registry is unavailable. */
+        void onUndecided(View view);
+    }
+
     private static final class Interest {
         private final View view;
         private final boolean asksForKeyOnly;
@@ -42,6 +55,9 @@ public final class Interests {
          * holds other views of the same key.
          */
         private int times;
+
+        /** The event loops that have added this view. Bits are never cleared, because loops can share one. */
+        private long loops;
 
         /** The other views that filter by the same key. */
         private volatile @Nullable Map<View, Interest> more;
@@ -60,13 +76,27 @@ public final class Interests {
             return known;
         }
 
-        void show(Record record, Consumer<View> shown) {
-            if (times > 0 && (asksForKeyOnly || view.shows(record))) {
-                shown.accept(view);
+        void add(int loop) {
+            times++;
+            loops |= 1L << loop;
+        }
+
+        void show(Record record, Matches shown) {
+            if (times > 0 && (asksForKeyOnly || passes(record, shown))) {
+                shown.onMatch(view, loops, record);
             }
         }
 
-        void showAll(Record record, Consumer<View> shown) {
+        private boolean passes(Record record, Matches shown) {
+            try {
+                return view.shows(record);
+            } catch (IllegalStateException undecided) {
+                shown.onUndecided(view); // its subscribers get the error from their own reads
+                return false;
+            }
+        }
+
+        void showAll(Record record, Matches shown) {
             show(record, shown);
             Map<View, Interest> behind = more;
             if (behind != null) {
@@ -77,29 +107,50 @@ public final class Interests {
 
     /** Adds a view. It stays until it has been removed as often as it was added. */
     public void add(View view) {
+        add(view, 0);
+    }
+
+    /** @param loop the number of the subscribers' event loop, below 64 */
+    public void add(View view, int loop) {
+        testing += view.asksForKeyOnly() ? 0 : 1;
         if (view.showsBatches()) {
             stored++;
             return;
         }
         List<KeyIndex.Entry> entries = KeyIndex.entries(view.filter());
         if (entries.isEmpty()) {
-            add(view, others);
+            others.computeIfAbsent(view, Interest::new).add(loop);
         }
         for (KeyIndex.Entry entry : entries) {
             Interest first = byKey.computeIfAbsent(entry, it -> new Interest(view));
             if (first.view.equals(view)) {
-                first.times++;
+                first.add(loop);
             } else {
-                add(view, first.others());
+                first.others().computeIfAbsent(view, Interest::new).add(loop);
             }
         }
     }
 
-    private static void add(View view, Map<View, Interest> some) {
-        some.computeIfAbsent(view, Interest::new).times++;
+    /** Returns true if a view filters by this key or prefix. */
+    public boolean has(KeyIndex.Entry entry) {
+        return byKey.get(entry) != null;
+    }
+
+    public void forEachKey(Consumer<KeyIndex.Entry> action) {
+        byKey.forEachEntry(action);
+    }
+
+    /** Returns true if a view does not restrict the key. */
+    public boolean wantAllKeys() {
+        return stored > 0 || !others.isEmpty();
+    }
+
+    boolean testOnlyKeys() {
+        return testing == 0;
     }
 
     public void remove(View view) {
+        testing -= view.asksForKeyOnly() ? 0 : 1;
         if (view.showsBatches()) {
             stored = Math.max(0, stored - 1);
             return;
@@ -151,7 +202,7 @@ public final class Interests {
         }
     }
 
-    void forEach(Record record, Consumer<View> shown) {
+    void forEach(Record record, Matches shown) {
         if (!others.isEmpty()) {
             others.values().forEach(interest -> interest.show(record, shown));
         }

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,11 @@ public final class KeyIndex<T> {
         several.keys().forEach(it -> entries.add(new Entry(it, true)));
         several.beginnings().forEach(it -> entries.add(new Entry(it, false)));
         return entries;
+    }
+
+    void forEachEntry(Consumer<Entry> action) {
+        whole.keySet().forEach(key -> action.accept(new Entry(key, true)));
+        begun.keySet().forEach(prefix -> action.accept(new Entry(prefix, false)));
     }
 
     boolean isEmpty() {

@@ -34,11 +34,14 @@ public final class ServerFrames {
             case ServerFrame.Welcome it -> welcome(it);
             case ServerFrame.Advanced it ->
                 type("position").put("id", it.id()).put("positions", positions(it.tokens()));
-            case ServerFrame.Subscribed it -> {
-                JsonObject subbed = type("subbed").put("id", it.id()).put("positions", positions(it.tokens()));
-                it.history().ifPresent(older -> subbed.put("history", history(older)));
-                yield it.member().isEmpty() ? subbed : subbed.put("member", it.member());
-            }
+            case ServerFrame.CompactAdvanced it ->
+                type("position")
+                        .put("id", it.id())
+                        .put("positions", new JsonObject())
+                        .put("token", it.token());
+            case ServerFrame.Live it ->
+                type("live").put("id", it.id()).put("partitions", new JsonArray(it.partitions()));
+            case ServerFrame.Subscribed it -> subscribed(it);
             case ServerFrame.Assigned it ->
                 type("assigned")
                         .put("id", it.id())
@@ -116,6 +119,15 @@ public final class ServerFrames {
             welcome.put("liveNodes", new JsonArray(it.liveNodes()));
         }
         return welcome.put("features", new JsonArray(it.features()));
+    }
+
+    private static JsonObject subscribed(ServerFrame.Subscribed it) {
+        JsonObject subbed = type("subbed").put("id", it.id()).put("positions", positions(it.tokens()));
+        if (!it.compactToken().isEmpty()) {
+            subbed.put("token", it.compactToken());
+        }
+        it.history().ifPresent(older -> subbed.put("history", history(older)));
+        return it.member().isEmpty() ? subbed : subbed.put("member", it.member());
     }
 
     private static JsonObject positions(Map<Integer, ServerFrame.Token> tokens) {

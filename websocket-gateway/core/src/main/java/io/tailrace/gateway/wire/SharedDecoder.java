@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The output of one call is limited, so it may stop before the end of the batches. If one record would need too many
  * encodings, the last views are dropped, and their subscribers read it on their own. An instance decodes one read of
- * the log, on a worker thread.
+ * the log, on a worker thread unless that is {@linkplain #decodeIfCheap cheap}.
  */
 public final class SharedDecoder {
 
@@ -36,6 +38,9 @@ public final class SharedDecoder {
      */
     static final int MAX_BYTES = 16 << 20;
 
+    /** The most output that an event loop encodes itself. */
+    private static final int CHEAP_BYTES = 64 * 1024;
+
     private final PartitionKey partition;
     private final Interests interests;
     private final Credit.Grant chunk;
@@ -46,6 +51,20 @@ public final class SharedDecoder {
     private final Map<View, Position> left = new HashMap<>();
     private final Map<Encoding, ChunkWriter> encoded = new EnumMap<>(Encoding.class);
     private long bytes;
+    private boolean mustBeCheap;
+    private boolean isAbandoned;
+
+    private final Interests.Matches matches = new Interests.Matches() {
+        @Override
+        public void onMatch(View view, long loops, Record record) {
+            give(view, loops, record);
+        }
+
+        @Override
+        public void onUndecided(View view) {
+            left.putIfAbsent(view, scan.position());
+        }
+    };
 
     /**
      * Prepares the decoding of one read of the log.
@@ -72,13 +91,35 @@ public final class SharedDecoder {
      * @param next the position after the decoded records, for all views except those in {@code left}; the start if
      *     there was no progress
      * @param chunks the chunks of each view, in offset order; views without matching records are absent
-     * @param left the views that were dropped because the output was too large, with their positions
+     * @param left the views that were dropped because the output was too large or their filter failed, with their
+     *     positions
+     * @param byLoop the views with chunks of records, by the event loops that have added them
      */
-    public record Pass(Position next, Map<View, List<Chunk<Buffer>>> chunks, Map<View, Position> left) {}
+    public record Pass(
+            Position next,
+            Map<View, List<Chunk<Buffer>>> chunks,
+            Map<View, Position> left,
+            Map<Integer, List<View>> byLoop) {
+
+        /** Returns true if the subscribers of an event loop may get records, or be dropped. */
+        public boolean concerns(int loop) {
+            return byLoop.containsKey(loop) || !left.isEmpty() || chunks.containsKey(View.STORED);
+        }
+
+        /** Returns a new set of the views with chunks for an event loop. */
+        public SequencedSet<View> viewsOf(int loop) {
+            SequencedSet<View> views = new LinkedHashSet<>(byLoop.getOrDefault(loop, List.of()));
+            if (chunks.containsKey(View.STORED)) {
+                views.add(View.STORED);
+            }
+            return views;
+        }
+    }
 
     /** The encoded records for one combination of filter and encoding. They usually fit into one chunk. */
     private static final class Output {
         private final ChunkWriter writer;
+        private long loops;
         private @Nullable List<Chunk<Buffer>> full;
 
         Output(ChunkWriter writer) {
@@ -119,7 +160,7 @@ public final class SharedDecoder {
         boolean forwards = interests.wantBatches();
         if (forwards && !interests.wantRecords()) {
             StoredBatches stored = new StoredBatches(partition, batches, from, aborted, Long.MAX_VALUE);
-            return new Pass(stored.end(), forward(stored), left);
+            return new Pass(stored.end(), forward(stored), left, Map.of());
         }
         interests.restrict(scan);
         scan.run(aborted, batches, this::take);
@@ -135,7 +176,31 @@ public final class SharedDecoder {
                 left.put(View.STORED, stored.end());
             }
         }
-        return new Pass(next, chunks, left);
+        return new Pass(next, chunks, left, byLoop());
+    }
+
+    /**
+     * Decodes a few uncompressed batches on an event loop. Returns null if that needs a schema, a test of values,
+     * compression or much output. Another instance must then decode them.
+     */
+    public @Nullable Pass decodeIfCheap(ByteBuffer batches) {
+        if (!interests.testOnlyKeys()) {
+            return null;
+        }
+        mustBeCheap = true;
+        Pass pass = decode(batches);
+        return isAbandoned ? null : pass;
+    }
+
+    private Map<Integer, List<View>> byLoop() {
+        Map<Integer, List<View>> views = new HashMap<>();
+        outputs.forEach((view, output) -> {
+            for (long rest = output.loops; rest != 0; rest &= rest - 1) {
+                views.computeIfAbsent(Long.numberOfTrailingZeros(rest), loop -> new ArrayList<>())
+                        .add(view);
+            }
+        });
+        return views;
     }
 
     private Map<View, List<Chunk<Buffer>>> forward(StoredBatches stored) {
@@ -151,21 +216,29 @@ public final class SharedDecoder {
     }
 
     private boolean take(Record record) {
-        if (bytes >= PASS_BYTES) {
+        isAbandoned |= mustBeCheap && record instanceof FramedRecord;
+        if (bytes >= PASS_BYTES || isAbandoned) {
             return false;
         }
-        long size = ChunkWriter.payload(record);
         encoded.clear();
-        interests.forEach(record, view -> give(view, record, size));
+        interests.forEach(record, matches);
         return true;
     }
 
-    private void give(View view, Record record, long size) {
-        if (bytes >= MAX_BYTES) {
-            left.putIfAbsent(view, scan.position());
+    private void give(View view, long loops, Record record) {
+        isAbandoned |= mustBeCheap && (view.isPacked() || bytes >= CHEAP_BYTES);
+        if (isAbandoned || left.containsKey(view)) {
             return;
         }
-        Output output = outputs.computeIfAbsent(view, it -> new Output(new ChunkWriter(partition, it, from)));
+        if (bytes >= MAX_BYTES) {
+            left.put(view, scan.position());
+            return;
+        }
+        long size = ChunkWriter.payload(record);
+        // A chunk begins at its first record, so that a subscriber that has joined anywhere before that can take it.
+        Output output = outputs.computeIfAbsent(
+                view, it -> new Output(new ChunkWriter(partition, it, scan.positionOf(record))));
+        output.loops |= loops;
         ChunkWriter writer = output.writer;
         if (writer.isFull(chunk, size)) {
             output.take(scan.position());

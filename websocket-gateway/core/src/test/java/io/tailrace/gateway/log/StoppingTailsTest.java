@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.session.Chunk;
+import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.View;
@@ -30,9 +31,10 @@ final class StoppingTailsTest implements Later, TailMember {
         try {
             WorkerExecutor workers = new Workers(vertx.createSharedWorkerExecutor("stopping", 1));
             MemoryLog log = new MemoryLog(this::execute);
-            Tails tails = new Tails(new TailReaders(1), log, workers, this);
-            tails.join(
-                    this, new PartitionKey(Uuid.ONE_UUID, "topic", 0), View.all(Encoding.JSON_FRAME), Position.at(0));
+            Tails tails = new Tails(new TailReaders(1, id -> true), log, workers, this);
+            View compressed = new View(Encoding.JSON_FRAME, Filter.ALL, true); // only a worker compresses
+            tails.register(this, Uuid.ONE_UUID, compressed)
+                    .join(new PartitionKey(Uuid.ONE_UUID, "topic", 0), Position.at(0));
             workers.close().await();
 
             log.append("key");

@@ -38,7 +38,7 @@ final class TailsTest {
 
     private final List<Loop> loops = new ArrayList<>();
     private final Deque<Runnable> workers = new ArrayDeque<>();
-    private final TailReaders readers = new TailReaders(SHARDS);
+    private final TailReaders readers = new TailReaders(SHARDS, id -> true);
     private final MemoryLog log = new MemoryLog(this::toTheLoopOfTheHome);
 
     /** An event loop; timers are due whenever it has its turn. */
@@ -82,6 +82,7 @@ final class TailsTest {
         private final List<Long> got = new ArrayList<>();
         private long position;
         private boolean tailing;
+        private Membership membership;
 
         Member(Loop loop, String key) {
             this.loop = loop;
@@ -109,14 +110,18 @@ final class TailsTest {
                         got.add(position);
                     }
                 }
-                tailing = loop.tails.join(this, PARTITION, view, Position.at(position));
+                if (membership == null) {
+                    membership = loop.tails.register(this, PARTITION.topicId(), view);
+                }
+                tailing = membership.join(PARTITION, Position.at(position));
             }
         }
 
         void leave() {
             if (tailing) {
                 tailing = false;
-                loop.tails.leave(this, PARTITION, view);
+                membership.close();
+                membership = null;
             }
         }
 

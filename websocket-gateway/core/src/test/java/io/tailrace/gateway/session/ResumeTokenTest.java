@@ -3,7 +3,10 @@ package io.tailrace.gateway.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -22,6 +25,28 @@ final class ResumeTokenTest {
     void comesBackAsItWas() {
         assertThat(ResumeToken.parse(TOKEN.text())).contains(TOKEN);
         assertThat(ResumeToken.parse(new ResumeToken(TOPIC, List.of()).text())).isPresent();
+    }
+
+    @Test
+    void theCompactFormIsTheDocumentedBytes() {
+        assertThat(TOKEN.compactText()).isEqualTo("AwECAwQFBgcIERITFBUWFxgFCIIC6Ac");
+        assertThat(ResumeToken.parse(TOKEN.compactText())).contains(TOKEN);
+    }
+
+    @Test
+    void aMutatedCompactTokenIsRejectedOrValid() {
+        ResumeToken.Mark largest = new ResumeToken.Mark(
+                Integer.MAX_VALUE, new Position(Long.MAX_VALUE, Integer.MAX_VALUE), Long.MAX_VALUE);
+        ResumeToken token = new ResumeToken(TOPIC, List.of(largest, new ResumeToken.Mark(0, Position.at(0), -1)));
+        assertThat(ResumeToken.parse(token.compactText())).contains(token);
+        Random random = new Random(1);
+        for (int i = 0; i < 5_000; i++) {
+            byte[] bytes = Arrays.copyOf(Base64.getUrlDecoder().decode(token.compactText()), 2 + random.nextInt(60));
+            bytes[1 + random.nextInt(bytes.length - 1)] = (byte) random.nextInt();
+            ResumeToken.parse(Base64.getUrlEncoder().encodeToString(bytes))
+                    .ifPresent(it ->
+                            assertThat(ResumeToken.parse(it.compactText())).contains(it));
+        }
     }
 
     @Test

@@ -306,6 +306,27 @@ final class SubscriptionMachineTest {
     }
 
     @Test
+    void continuesAtTheLogStartIfRetentionHasDeletedOnlyItsEpoch() {
+        SubscriptionMachine<String> machine = live(10, 1000);
+        machine.step(new TailMissed<>(0, new Position(9, 3)), NOW);
+
+        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.OutOfRange<>(9, 20)), NOW))
+                .containsExactly(new ReadAt<>(0, Position.at(9), new Credit.Grant(10, 1000)));
+    }
+
+    @Test
+    void removesAPartitionWhosePositionTheTailKeeps() {
+        SubscriptionMachine<String> machine = live(10, 1000);
+        machine.step(new SubscriptionEvent.TailReached<>(0), NOW);
+
+        assertThat(machine.ownPartitions()).isZero();
+        assertThat(machine.step(new PartitionsAdded<>(Map.of(0, EARLIEST)), NOW))
+                .isEmpty();
+        assertThat(machine.step(new PartitionsRemoved<>(Set.of(0)), NOW)).containsExactly(new LeaveTail<>(0));
+        assertThat(machine.step(new Closed<>(), NOW)).isEmpty();
+    }
+
+    @Test
     void isDeafAfterItWasClosed() {
         SubscriptionMachine<String> machine = live(5, 1000);
 

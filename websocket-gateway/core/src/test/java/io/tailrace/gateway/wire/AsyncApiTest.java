@@ -73,6 +73,9 @@ final class AsyncApiTest {
             new ServerFrame.Advanced(1, Map.of(0, TOKEN)),
             new ServerFrame.Subscribed(1, Map.of(), "", Optional.of(new Older(List.of(new Range(0, 0, 5, -1)), true))),
             new ServerFrame.Revoked(1, Set.of(0, 1), 5_000),
+            new ServerFrame.Subscribed(1, Map.of(), "", Optional.empty(), "AwE"),
+            new ServerFrame.CompactAdvanced(1, "AwE"),
+            new ServerFrame.Live(1, List.of(0, 1)),
             new ServerFrame.Committed(1, 2),
             new ServerFrame.SharedRecords(
                     1,

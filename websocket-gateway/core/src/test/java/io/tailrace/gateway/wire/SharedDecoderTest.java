@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.StreamSupport;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -51,7 +52,19 @@ final class SharedDecoderTest {
             if (alone.stream().allMatch(Chunk::isEmpty)) {
                 assertThat(shared).isEmpty();
             } else {
-                assertThat(shared).as("%s", view).isEqualTo(alone);
+                Chunk<Buffer> first = alone.getFirst();
+                long offset = StreamSupport.stream(batches.records().spliterator(), false)
+                        .skip(5)
+                        .filter(view::shows)
+                        .findFirst()
+                        .orElseThrow()
+                        .offset();
+                List<Chunk<Buffer>> expected = new ArrayList<>(alone);
+                expected.set(
+                        0,
+                        new Chunk<>(
+                                Position.at(offset), first.next(), first.recordCount(), first.bytes(), first.body()));
+                assertThat(shared).as("%s, from its first record", view).isEqualTo(expected);
             }
         }
     }

@@ -36,11 +36,9 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -87,8 +85,6 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
 
     /** Null until the stream has started. */
     private @Nullable Delivery delivery;
-
-    private final Map<Integer, ResumeToken.Mark> marks = new TreeMap<>();
 
     /**
      * The output that has not been written to the response yet. Records are references to shared bytes, so a large
@@ -221,13 +217,11 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
 
     @Override
     public void advanced(Map<Integer, Position> positions) {
-        positions.forEach((partition, position) -> marks.put(partition, new ResumeToken.Mark(partition, position, -1)));
-        event("position", new JsonObject(), mark());
+        event("position", new JsonObject(), mark(positions));
     }
 
     @Override
     public void opened(Map<Integer, Position> positions) {
-        positions.forEach((partition, position) -> marks.put(partition, new ResumeToken.Mark(partition, position, -1)));
         JsonObject topic = new JsonObject().put("topicId", topicId.toString());
         // Older clients expect this information in an event named "open". It was renamed to "begin", because "open"
         // clashes with EventSource's own event.
@@ -241,23 +235,21 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
             topic.put("keys", new JsonArray(Grant.texts(narrowedTo.keys())))
                     .put("keyPrefixes", new JsonArray(Grant.texts(narrowedTo.beginnings())));
         }
-        event("begin", topic, mark());
+        event("begin", topic, mark(positions));
     }
 
     @Override
     public void added(int partition, Position position) {
-        marks.put(partition, new ResumeToken.Mark(partition, position, -1));
-        event("added", new JsonObject().put("partition", partition), mark());
+        event("added", new JsonObject().put("partition", partition), mark(partition, position));
     }
 
     @Override
     public void deliver(int partition, Chunk<Buffer> chunk) {
         recheck();
-        marks.put(partition, new ResumeToken.Mark(partition, chunk.next(), -1));
         Buffer events = chunk.body();
         // Hold back the blank line that ends the last event, so that the id can be added to it.
         write(events.slice(0, events.length() - 1));
-        write(Buffer.buffer(mark() + "\n"));
+        write(Buffer.buffer(mark(partition, chunk.next()) + "\n"));
     }
 
     @Override
@@ -350,8 +342,14 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
     }
 
     /** Returns the id line, from which a client resumes after this event. */
-    private String mark() {
-        return "id: " + new ResumeToken(topicId, List.copyOf(marks.values())).text() + "\n";
+    private String mark(Map<Integer, Position> positions) {
+        return "id: " + ResumeToken.of(topicId, positions).text() + "\n";
+    }
+
+    private String mark(int partition, Position position) {
+        Map<Integer, Position> positions = ((SubscriptionHost) delivery()).positions();
+        positions.put(partition, position);
+        return mark(positions);
     }
 
     private void event(String name, JsonObject data) {

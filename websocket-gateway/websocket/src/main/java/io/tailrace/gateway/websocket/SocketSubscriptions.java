@@ -135,7 +135,8 @@ final class SocketSubscriptions {
         TopicSchemas schemas =
                 frame.decode().orElse(!binary) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null;
         View view = batches ? View.STORED : writer.view(filter).decodedBy(schemas);
-        WebSocketOutlet outlet = new WebSocketOutlet(writer, id, topic.id(), view, member, () -> close(id));
+        WebSocketOutlet outlet =
+                new WebSocketOutlet(writer, id, topic.id(), view, member, frame.compact(), () -> close(id));
         SubscriptionHost host = new SubscriptionHost(
                 shared.loop(),
                 topic,

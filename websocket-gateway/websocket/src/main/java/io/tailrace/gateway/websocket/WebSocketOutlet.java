@@ -15,6 +15,7 @@ import io.tailrace.gateway.wire.BinaryFrames;
 import io.tailrace.gateway.wire.Older;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,15 +38,28 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
     private final String member;
     private final boolean packed;
     private final byte[] head;
+    private final boolean compact;
     private @Nullable Older older;
+
+    /**
+     * The partitions that were live from the start, and wait for the others to share one frame; null if none waits.
+     * Only a subscription by key does this, because there most partitions have no records.
+     */
+    private @Nullable List<Integer> live;
+
+    private int openedPartitions;
 
     /**
      * Creates the output of the subscription with this id.
      *
      * @param view the encoding of the delivered records
      * @param member the subscriber's id in presence lists; empty if it is not listed
+     * @param compact true if the client accepts one token, and one notice, for many partitions
      */
-    WebSocketOutlet(FrameWriter writer, long id, Uuid topicId, View view, String member, Runnable onGone) {
+    WebSocketOutlet(
+            FrameWriter writer, long id, Uuid topicId, View view, String member, boolean compact, Runnable onGone) {
+        this.compact = compact;
+        this.live = compact && view.filter().restrictsKey() ? new ArrayList<>() : null;
         this.member = member;
         this.writer = writer;
         this.id = id;
@@ -64,13 +78,25 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
 
     @Override
     public void opened(Map<Integer, Position> positions) {
-        writer.send(new ServerFrame.Subscribed(id, tokens(positions), member, Optional.ofNullable(older)));
+        Optional<Older> history = Optional.ofNullable(older);
+        writer.send(
+                compact
+                        ? new ServerFrame.Subscribed(id, Map.of(), member, history, compactToken(positions))
+                        : new ServerFrame.Subscribed(id, tokens(positions), member, history));
+        openedPartitions = positions.size();
         older = null;
     }
 
     @Override
     public void advanced(Map<Integer, Position> positions) {
-        writer.send(new ServerFrame.Advanced(id, tokens(positions)));
+        writer.send(
+                compact
+                        ? new ServerFrame.CompactAdvanced(id, compactToken(positions))
+                        : new ServerFrame.Advanced(id, tokens(positions)));
+    }
+
+    private String compactToken(Map<Integer, Position> positions) {
+        return ResumeToken.of(topicId, positions).compactText();
     }
 
     private Map<Integer, ServerFrame.Token> tokens(Map<Integer, Position> positions) {
@@ -105,7 +131,22 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
 
     @Override
     public void state(int partition, PartitionState state) {
-        writer.send(new ServerFrame.State(id, partition, state));
+        if (live == null || state != PartitionState.LIVE) {
+            sendLive();
+            writer.send(new ServerFrame.State(id, partition, state));
+            return;
+        }
+        live.add(partition);
+        if (live.size() >= openedPartitions) {
+            sendLive();
+        }
+    }
+
+    private void sendLive() {
+        if (live != null && !live.isEmpty()) {
+            writer.send(new ServerFrame.Live(id, live));
+        }
+        live = null;
     }
 
     @Override

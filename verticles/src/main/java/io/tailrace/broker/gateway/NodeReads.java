@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.gateway;
+
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.cluster.bus.Addresses;
+import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.LogRequest;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.gateway.log.Later;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.ReadLink;
+import io.tailrace.gateway.log.ReadMessages.Request;
+import io.tailrace.gateway.log.ReadMessages.Response;
+import io.tailrace.gateway.log.ReadServer;
+import io.tailrace.gateway.log.RecentReads;
+import io.tailrace.gateway.log.Workers;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.WorkerExecutor;
+import io.vertx.core.eventbus.MessageConsumer;
+import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.eventbus.ReplyFailure;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Puts this node's {@link ReadLink}s and its {@link ReadServer} on the clustered event bus. Thread-safe. */
+public final class NodeReads {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeReads.class);
+
+    /** How long a node without a server gets single calls, before its link is tried again. */
+    private static final long UNSERVED_MS = 5_000;
+
+    private static final int MAX_WORKERS = 8;
+
+    private final VertxInternal vertx;
+    private final int nodeId;
+    private final Bus bus;
+    private final MetadataView metadata;
+    private final ContextInternal loop;
+    private final NodeChannel<Request, Response> channel;
+    private final Map<Integer, ReadLink> links = new ConcurrentHashMap<>();
+    private final Map<Integer, Long> unservedUntilMs = new ConcurrentHashMap<>();
+
+    /** Only the loop uses it. */
+    private Supplier<Future<Void>> stop = Future::succeededFuture;
+
+    public NodeReads(Vertx vertx, int nodeId, Bus bus, MetadataView metadata) {
+        this.vertx = (VertxInternal) vertx;
+        this.nodeId = nodeId;
+        this.bus = bus;
+        this.metadata = metadata;
+        this.loop = this.vertx.createEventLoopContext();
+        this.channel = NodeChannel.withBuffers(vertx, metadata, Addresses::reads, Request.class, Response.class);
+    }
+
+    /** Starts to serve the gateways of other nodes. */
+    public void serve(RecentReads recent) {
+        loop.runOnContext(here -> {
+            Runtime runtime = Runtime.getRuntime();
+            WorkerExecutor workers = new Workers(vertx.createSharedWorkerExecutor(
+                    "tailrace-gateway-reads", Math.clamp(runtime.availableProcessors(), 2, MAX_WORKERS)));
+            ReadServer server = new ReadServer(
+                    new OwnShards(bus), recent, metadata, workers, Later.on(loop), runtime.maxMemory() / 32);
+            MessageConsumer<?> consumer = channel.serve(nodeId, server::serve);
+            stop = () -> consumer.unregister().andThen(done -> server.close()).eventually(workers::close);
+        });
+    }
+
+    public Future<Void> close() {
+        Promise<Void> closed = vertx.promise();
+        loop.runOnContext(here -> stop.get().onComplete(closed));
+        return closed.future();
+    }
+
+    /**
+     * Runs a read over the link to a node. The future completes on the caller's context.
+     *
+     * @param single runs it as a call of its own, for a node that is starting, stopping or older than 0.6.0
+     */
+    <T> Future<T> ask(int node, Function<ReadLink, Future<T>> linked, Supplier<Future<T>> single) {
+        if (SteadyClock.nowMs() < unservedUntilMs.getOrDefault(node, Long.MIN_VALUE)) {
+            return single.get();
+        }
+        Promise<T> result = vertx.promise();
+        linked.apply(links.computeIfAbsent(node, this::link)).onComplete(done -> {
+            try {
+                result.complete(done.result(), done.cause());
+            } catch (RejectedExecutionException stopped) {
+                LOG.debug("the sender of a read has stopped", stopped);
+            }
+        });
+        return result.future().recover(failure -> {
+            boolean isUnserved = failure instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
+            if (isUnserved) {
+                unservedUntilMs.put(node, SteadyClock.nowMs() + UNSERVED_MS);
+            }
+            return isUnserved || failure instanceof ReadLink.SessionLostException
+                    ? single.get()
+                    : Future.failedFuture(failure);
+        });
+    }
+
+    private ReadLink link(int node) {
+        return new ReadLink(nodeId, Later.on(loop), request -> channel.ask(node, request, ReadLink.TIMEOUT_MS));
+    }
+
+    private record OwnShards(Bus bus) implements LogShards {
+
+        @Override
+        public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
+            return bus.ask(bus.shardOf(partition), request);
+        }
+
+        @Override
+        public Future<Map<Integer, List<DescribePartitions.Reply>>> describe() {
+            return Future.failedFuture(new UnsupportedOperationException("these shards only serve reads"));
+        }
+    }
+}
