@@ -126,6 +126,7 @@ nav:
           - operations/status.md
           - operations/logs.md
           - operations/scaling.md
+          - operations/moving-browsers.md
           - operations/backup.md
           - operations/tiered-storage.md
           - operations/upgrading.md

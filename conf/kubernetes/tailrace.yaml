@@ -49,6 +49,8 @@ spec:
   replicas: 3
   # All at once: the first alone could not begin a cluster and would never be ready.
   podManagementPolicy: Parallel
+  # Load balancers must have added a new pod before the next one sends its browsers away.
+  minReadySeconds: 10
   selector: { matchLabels: { app: tailrace } }
   template:
     metadata: { labels: { app: tailrace } }

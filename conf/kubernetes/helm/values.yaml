@@ -129,6 +129,8 @@ stateless:
 # Pods that stop together wait until other nodes have what only they had, and at most so long (20 or more). A restart takes seconds.
 # Kubernetes kills a pod 40 s after this time, so that it can still close its logs.
 gracePeriodSeconds: 3600
+# Before that, a pod moves its browsers to the others, and takes at most so long. Time above 20 s delays the kill.
+moveSeconds: 20
 
 scaleDown:
   # auto: moves the data before a rollback, and before an upgrade that lowers "replicas". always: before every upgrade too, for tools that render

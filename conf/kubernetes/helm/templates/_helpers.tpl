@@ -129,6 +129,9 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - { name: TAILRACE_CLUSTER_BEGIN_NODES, valueFrom: { configMapKeyRef: { name: {{ $name }}-founders, key: nodes } } }
 - { name: TAILRACE_CLUSTER_SECRET_FILE, value: /etc/tailrace/cluster-secret }
 - { name: TAILRACE_CONTROLLED_SHUTDOWN_WAIT_MS, value: "{{ mul (sub .Values.gracePeriodSeconds 20) 1000 }}" }
+{{- if ne (int (.Values.moveSeconds | default 20)) 20 }}
+- { name: TAILRACE_HTTP_SHUTDOWN_MOVE_MS, value: "{{ mul .Values.moveSeconds 1000 }}" }
+{{- end }}
 {{- if ne .part "storage" }}
 - { name: TAILRACE_NODE_STORAGE, value: none }
 {{- end }}
@@ -206,8 +209,8 @@ metadata:
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  # controlled.shutdown.wait.ms, and 60 s for the rest of a stop.
-  terminationGracePeriodSeconds: {{ add (sub .Values.gracePeriodSeconds 20) 60 }}
+  # controlled.shutdown.wait.ms, the move of browsers, 40 s for the rest of a stop, and the preStop hook.
+  terminationGracePeriodSeconds: {{ add (sub .Values.gracePeriodSeconds 20) (max 20 (.Values.moveSeconds | default 20)) 40 (ternary 0 5 (eq .part "storage")) }}
   {{- if and (include "tailrace.serviceAccount" .) (not $pod.serviceAccountName) }}
   serviceAccountName: {{ include "tailrace.serviceAccount" . }}
   {{- end }}
@@ -312,12 +315,16 @@ spec:
         httpGet: { path: "/readyz?replicas=in-sync", port: http, scheme: {{ $scheme }} }
         periodSeconds: 3
         failureThreshold: 28800
-      # Fails while another cluster serves behind the same name. The limits let a busy node stay ready.
+      # Fails while another cluster serves behind the same name, and during a stop. The limits let a busy node stay ready.
       readinessProbe:
         httpGet: { path: /readyz, port: http, scheme: {{ $scheme }} }
         periodSeconds: 3
         timeoutSeconds: 10
         failureThreshold: 3
+      {{- if ne .part "storage" }}
+      # Such a node can stop before load balancers have learned that its pod is terminating.
+      lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
+      {{- end }}
       livenessProbe: { tcpSocket: { port: quorum }, periodSeconds: 10, failureThreshold: 6 }
       resources:
         {{- toYaml .resources | nindent 8 }}

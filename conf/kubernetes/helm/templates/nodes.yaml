@@ -23,6 +23,8 @@ spec:
   replicas: {{ .Values.replicas }}
   # All at once: the first alone could not begin a cluster and would never be ready.
   podManagementPolicy: Parallel
+  # Load balancers must have added a new pod before the next one sends its browsers away.
+  minReadySeconds: 10
   selector:
     matchLabels:
       {{- include "tailrace.selector" . | nindent 6 }}
@@ -59,6 +61,7 @@ metadata:
 spec:
   serviceName: {{ $name }}
   podManagementPolicy: Parallel
+  minReadySeconds: 10
   selector:
     matchLabels:
       {{- include "tailrace.selector" . | nindent 6 }}
@@ -94,7 +97,7 @@ spec:
     - type: Pods
       pods: { metric: { name: tailrace_gateway_memory_utilization }, target: { type: AverageValue, averageValue: {{ mul . 10 }}m } }
     {{- end }}
-  # Browsers connect again when their node goes: few at a time.
+  # Each removal moves browsers, so pods go one at a time.
   behavior:
     scaleDown: { stabilizationWindowSeconds: 600, policies: [{ type: Pods, value: 1, periodSeconds: 60 }] }
 {{- end }}

@@ -29,10 +29,19 @@ export class Addresses {
     this.forHttp = url;
   }
 
+  /** Returns the addresses for a move. The current one comes last, as it may be that of a load balancer. @param {string[]} nodes */
+  targets(nodes) {
+    return [...new Set([...shuffled(this.#usable(nodes)), ...this.all.filter((it) => it !== this.current), this.current])];
+  }
+
+  /** @param {string[]} nodes */
+  #usable(nodes) {
+    return nodes.filter((it) => it.split(':')[0] === this.current.split(':')[0]);
+  }
+
   /** Stores the failover addresses: the other nodes first, and this one last. @param {string[]} nodes */
-  learn(nodes) {
-    const here = this.current;
-    const others = new Set([...this.given, ...nodes.filter((it) => it.split(':')[0] === here.split(':')[0])]);
+  learn(nodes, here = this.current) {
+    const others = new Set([...this.given, ...this.#usable(nodes)]);
     others.delete(here);
     this.all = [here, ...shuffled([...others])];
     this.#turn = 0;

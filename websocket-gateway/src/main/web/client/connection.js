@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps one socket open while the client has work: dials, reconnects, and falls back to HTTP.
+// Keeps one socket open while the client has work: dials, reconnects, moves, and falls back to HTTP.
 
+import { STRANGER, UNKNOWN_VISITOR } from './close-codes.js';
 import { TailraceError, closed, errorOf } from './errors.js';
 import { Handshake } from './handshake.js';
 import { Listeners } from './listeners.js';
 import { CHECK_MS, Liveness } from './liveness.js';
+import { Move } from './move.js';
 import { NodeWatch } from './node-watch.js';
 import { HEAD_START_MS, MIN_BACKOFF_MS, OPEN_MS, backoffMs } from './timing.js';
 
@@ -12,12 +14,6 @@ const IDLE_MS = 5_000;
 
 /** After a failover, this many connection attempts have a short timeout, as a load balancer may still choose the silent node. */
 const QUICK_ATTEMPTS = 2;
-
-/** The close code for a page of an origin that the server does not allow. */
-const STRANGER = 4403;
-
-/** The close code for an unknown or expired token. */
-const UNKNOWN_VISITOR = 4401;
 
 /** After this many failed attempts without any connection, the client logs a message. */
 const HOPEFUL_ATTEMPTS = 4;
@@ -38,6 +34,9 @@ const ROUNDS_FOR_RECORDS = 8;
  * @property {() => object} hello returns the fields of a connection's first frame
  * @property {(welcome: any) => void} onOpen
  * @property {(frame: any) => boolean} onFrame returns false if no call waits for the frame
+ * @property {() => import('./publisher.js').Publisher} publisher
+ * @property {(withinMs: number) => void} onMoving
+ * @property {(welcome: any, oldSocket: any, overlapMs: number) => Promise<void>} onMoved resolves when the owner has closed the old socket
  * @property {() => void} onLost
  * @property {(error: Error) => void} onFailed the connection does not come back by itself
  */
@@ -65,6 +64,12 @@ export class Connection {
   /** The id of the connection's node, if other nodes can be asked about it. */
   #node;
   #watch;
+  /** The newest "welcome" of this connection. */
+  #welcome;
+  /** @type {Move | undefined} */
+  #move;
+  /** A move begins only when the previous one has closed its old socket. */
+  #lastMove = Promise.resolve();
   /** The timeouts of the next connection attempts, where they differ from OPEN_MS. */
   #openTimeouts = [];
   /** The class of the fallback connection, while WebSockets are blocked. */
@@ -148,9 +153,7 @@ export class Connection {
     const { WebSocket } = this.#transports;
     if (!WebSocket) return this.#refused(null, new TailraceError('unsupported', false, 'there is no WebSocket here; bring one: connect(url, { WebSocket })'));
     if (this.state !== 'reconnecting') this.#setState('connecting');
-    const url = this.#addresses.current;
-    const socket = (this.#socket = this.#detour ? new this.#detour(url, WebSocket) : new WebSocket(url, 'tailrace.v1.json'));
-    let trouble;
+    const socket = this.#open(this.#addresses.current);
     let late = setTimeout(() => this.#abandon(socket), this.#openTimeouts.shift() ?? OPEN_MS);
     socket.onopen = () => {
       clearTimeout(late);
@@ -161,6 +164,18 @@ export class Connection {
       };
       this.#handshake.hello(this.#owner.hello(), onSent).catch((failure) => this.#noToken(socket, failure));
     };
+    this.#use(socket, () => clearTimeout(late));
+  }
+
+  /** @param {string} url */
+  #open(url) {
+    const { WebSocket } = this.#transports;
+    return this.#detour ? new this.#detour(url, WebSocket) : new WebSocket(url, 'tailrace.v1.json');
+  }
+
+  #use(socket, onClose = () => {}) {
+    this.#socket = socket;
+    let trouble;
     // The fallback connection reports that a WebSocket works again.
     socket.onupgrade = () => {
       this.#detour = undefined;
@@ -173,7 +188,7 @@ export class Connection {
       this.#on(JSON.parse(message.data));
     };
     socket.onclose = ({ code }) => {
-      clearTimeout(late);
+      onClose();
       if (code === STRANGER) this.#refused(socket);
       else if (code === UNKNOWN_VISITOR) this.#tokenRejected(socket);
       else this.#broke(socket, trouble);
@@ -199,6 +214,9 @@ export class Connection {
   #on(frame) {
     if (frame.type === 'welcome') {
       this.#onWelcome(frame);
+    } else if (frame.type === 'move') {
+      const socket = this.#socket;
+      this.#lastMove.then(() => this.#socket === socket && this.#beginMove(frame));
     } else if (frame.type === 'drain') {
       this.moveOn(frame.afterMs);
     } else if (!this.#owner.onFrame(frame) && frame.type === 'err') {
@@ -212,18 +230,56 @@ export class Connection {
     this.#login.welcomed(frame.user, !this.isOpen);
     if (this.#socket !== socket) return; // the user has changed
     this.#handshake.onWelcome(frame);
+    this.#welcome = frame;
     if (this.isOpen) return; // only the token is new
     this.isOpen = true;
     this.#setState('connected');
     this.#hadWebSocket = !this.#detour;
     this.#attempt = 0;
     this.#openTimeouts = [];
+    this.#learn(frame, this.#addresses.current, performance.now() - this.#helloSentAt);
+    this.#owner.onOpen(frame);
+  }
+
+  #learn(frame, url, roundTripMs) {
     this.#node = frame.liveNodes?.some((it) => it !== frame.node) ? frame.node : undefined;
     this.limits = frame.limits;
     this.features = frame.features ?? [];
-    this.roundTripMs = performance.now() - this.#helloSentAt;
-    this.#addresses.learn(frame.nodes ?? []);
-    this.#owner.onOpen(frame);
+    this.roundTripMs = roundTripMs;
+    this.#addresses.learn(frame.nodes ?? [], url);
+  }
+
+  /** @param {import('./move.js').MoveRequest} request */
+  #beginMove(request) {
+    this.#move?.cancel();
+    this.#owner.onMoving(request.withinMs);
+    this.send({ type: 'ping' }); // the node reports the positions of filters, so the next one has less to read
+    this.#move = new Move(request, this.#addresses.targets(request.nodes ?? []), {
+      open: (url) => this.#open(url),
+      publisher: this.#owner.publisher,
+      hello: (below) => this.#movingHello(below),
+      onArrived: (arrival) => this.#onArrived(arrival),
+    });
+  }
+
+  /** A move keeps the token and its renewal, so it costs the application's backend nothing. */
+  #movingHello(below) {
+    const before = this.#welcome;
+    return {
+      frame: { type: 'hello', ...this.#owner.hello(), token: this.#handshake.acceptedToken, moving: { from: before.node, below } },
+      isValid: ({ user = before.user }) => user === before.user && this.#welcome === before && !this.#handshake.isBusy,
+    };
+  }
+
+  /** @param {import('./move.js').Arrival} arrival */
+  #onArrived({ socket, url, welcome, roundTripMs, overlapMs }) {
+    const old = this.#socket;
+    this.#move = this.#addresses.forHttp = undefined;
+    this.#welcome = welcome;
+    this.#endWatch();
+    this.#use(socket);
+    this.#learn(welcome, url, roundTripMs);
+    this.#lastMove = this.#owner.onMoved(welcome, old, overlapMs);
   }
 
   #checkLiveness(socket) {
@@ -333,6 +389,8 @@ export class Connection {
     this.isOpen = false;
     clearInterval(this.#pinger);
     this.#endWatch();
+    this.#move?.cancel();
+    this.#move = undefined;
     this.#handshake.onDisconnect(failure);
   }
 

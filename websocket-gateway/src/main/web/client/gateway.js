@@ -4,6 +4,7 @@
 import { Connection } from './connection.js';
 import { bytes } from './encoding.js';
 import { TailraceError, closed, unwritable } from './errors.js';
+import { GroupMember } from './group-member.js';
 import { HttpClient } from './http.js';
 import { Listeners } from './listeners.js';
 import { Login } from './login.js';
@@ -51,13 +52,19 @@ export class Tailrace {
         awaitsResponse: this.#publisher.isBusy || this.#readers.awaitsResponse,
         bytesInFlight: this.#publisher.bytesInFlight,
       }),
-      hello: () => ({ ...this.#publisher.hello(), name }),
+      hello: () => ({ ...this.#publisher.hello(), name, canMove: true }),
       onOpen: (welcome) => {
         this.#readers.resume();
         this.#publisher.resume(welcome);
         if (this.#wasRejected) this.#onRefreshed();
       },
       onFrame: (frame) => this.#publisher.on(frame) || this.#readers.on(frame),
+      publisher: () => this.#publisher,
+      onMoving: (withinMs) => this.#readers.onMoving(withinMs),
+      onMoved: (welcome, oldSocket, overlapMs) => {
+        this.#publisher.resume(welcome);
+        return this.#readers.moveFrom(oldSocket, overlapMs);
+      },
       onLost: () => this.#readers.onLost(),
       onFailed: (error) => {
         this.#wasRejected = true;
@@ -119,7 +126,7 @@ export class Tailrace {
 
   /** Returns a topic's records for `for await`. Taking records grants credit for more, so the server sends no faster than the application reads. */
   subscribe(topic, options = {}) {
-    return new Subscription(topic, options, this.#link());
+    return new (options.group ? GroupMember : Subscription)(topic, options, this.#link());
   }
 
   /** Returns the newest record of each key: `for await` gives all rows, and again when they change. */
@@ -192,7 +199,7 @@ export class Tailrace {
       },
       stop: (type) => this.#readers.remove({ type, id }),
       has: (feature) => connection.features.includes(feature),
-      send: (frame) => connection.isOpen && connection.send(frame),
+      send: (frame) => connection.isOpen && this.#readers.send(frame),
       ask: (frame) => this.#readers.ask({ ...frame, id, seq: this.#nextId++ }),
       request: (topic, route, body) => this.#http.request(topic, route, body),
     };

@@ -50,6 +50,11 @@ export class Handshake {
     return greeting.done;
   }
 
+  /** True while a "hello" is in flight. */
+  get isBusy() {
+    return this.#greeting !== undefined;
+  }
+
   onWelcome(frame) {
     const leftMs = frame.expiresInMs ?? frame.expires - Date.now(); // the page's clock can be wrong
     this.#renewIn(Math.max(0, leftMs - Math.min(RENEWAL_MS, leftMs / 10)));

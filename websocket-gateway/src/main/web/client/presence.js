@@ -10,6 +10,9 @@ const MEMBER_UPDATE_MS = 100;
 /** A signal is dropped while the socket has more than this to send. It would arrive late, and delay records. */
 const MAX_BUFFERED_BYTES = 16 << 10;
 
+/** After a move, the new node has this long to learn of a member that the old one has listed. */
+const UNCONFIRMED_MS = 10_000;
+
 /** Members of a topic or of one key. Only the newest list waits for the program, however many changes there are. */
 export class Presence extends Reader {
   needs = 'presence';
@@ -26,6 +29,9 @@ export class Presence extends Reader {
   /** Runs after an update. Further updates wait for it, and only the last one is sent. */
   #updateTimer;
   #isUpdateDue = false;
+  /** The ids of the members that only the previous node has listed. */
+  #unconfirmed = new Set();
+  #unconfirmedTimer;
 
   /** @param {import('./reader.js').Link} link */
   constructor(topic, options, link, join) {
@@ -100,6 +106,7 @@ export class Presence extends Reader {
   end() {
     super.end();
     clearTimeout(this.#updateTimer);
+    clearTimeout(this.#unconfirmedTimer);
     this.#own?.return();
   }
 
@@ -123,6 +130,8 @@ export class Presence extends Reader {
     if (frame.type === 'signal') return this.#options.onSignal?.({ key: frame.key, user: frame.user, data: frame.data });
     const before = this.#members;
     this.#members = new Map(frame.type === 'present' ? frame.members.map((it) => [it.member, it]) : before);
+    if (frame.type === 'present') this.#keepUnconfirmed(this.hasMoved && !frame.more ? before : new Map());
+    if (frame.type === 'joined') this.#unconfirmed.delete(frame.member.member);
     if (frame.type === 'joined') this.#members.set(frame.member.member, frame.member);
     if (frame.type === 'left') this.#members.delete(frame.member);
     this.#more = frame.more ?? 0;
@@ -130,5 +139,13 @@ export class Presence extends Reader {
     for (const [id, member] of before) if (!this.#members.has(id)) this.emit({ type: 'left', member });
     for (const [id, member] of this.#members) if (!before.has(id)) this.emit({ type: 'joined', member });
     this.deliver();
+  }
+
+  #keepUnconfirmed(before) {
+    clearTimeout(this.#unconfirmedTimer);
+    this.#unconfirmed = new Set([...before.keys()].filter((it) => !this.#members.has(it)));
+    if (this.#unconfirmed.size === 0) return;
+    this.#members = new Map([...before, ...this.#members]);
+    this.#unconfirmedTimer = setTimeout(() => this.#unconfirmed.forEach((member) => this.on({ type: 'left', member, more: this.#more })), UNCONFIRMED_MS);
   }
 }

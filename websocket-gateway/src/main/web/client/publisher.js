@@ -7,6 +7,10 @@ import { TailraceError, errorOf, unwritable } from './errors.js';
 export class Publisher {
   /** The length of the frames that were sent on any connection and are unacknowledged. */
   bytesInFlight = 0;
+  /** Counts the records that were sent, and the node's answers. */
+  progress = 0;
+  /** Set while new records wait. @type {(() => void) | undefined} */
+  #onFlushed;
   #connection;
   /** The unacknowledged records, by sequence number. */
   #pubs = new Map();
@@ -49,6 +53,18 @@ export class Publisher {
     else this.#connection.dial();
   }
 
+  /** Holds new records back, and calls the function once those in flight are answered. */
+  pause(onFlushed = () => {}) {
+    this.#onFlushed = onFlushed;
+    this.#write();
+  }
+
+  unpause() {
+    const wasPaused = this.#onFlushed;
+    this.#onFlushed = undefined;
+    if (wasPaused && this.#connection.isOpen) this.#write();
+  }
+
   /** Sends all unacknowledged records on a new connection. */
   resume({ resumed }) {
     // Without a producer nothing was written.
@@ -57,6 +73,7 @@ export class Publisher {
       this.#producer = undefined;
       this.#receipts.clear();
     }
+    this.#onFlushed = undefined;
     this.#unnamed = resumed === undefined;
     this.#unsent = [...this.#pubs.keys()];
     this.#flying = this.#flyingBytes = 0;
@@ -75,12 +92,14 @@ export class Publisher {
   on(frame) {
     const pub = this.#pubs.get(frame.seq);
     if (frame.type === 'producer') {
+      this.progress++;
       this.#producer = frame.producer;
       this.#receipts.clear();
     } else if (pub && frame.type === 'waits') {
       if (!pub.signal?.aborted) pub.onWait?.({ partition: frame.partition, text: frame.text });
     } else if (pub && (frame.type === 'pubbed' || frame.type === 'err')) {
       this.#remove(frame.seq);
+      this.progress++;
       this.#flying--;
       this.#flyingBytes -= pub.sent;
       if (frame.receipt) this.#receipts.set(`${pub.topic}/${frame.partition}`, frame.receipt);
@@ -107,6 +126,7 @@ export class Publisher {
    * connection.
    */
   #write() {
+    if (this.#onFlushed) return void (this.#flying === 0 && this.#onFlushed());
     const { frameBytes: most, publishRecords, publishBytes } = this.#connection.limits;
     for (; this.#unsent.length > 0; this.#unsent.shift()) {
       const seq = this.#unsent[0];
@@ -121,6 +141,7 @@ export class Publisher {
       } else {
         if (!pub.sent) this.bytesInFlight += pub.text.length;
         pub.sent = bytes;
+        this.progress++;
         this.#flying++;
         this.#flyingBytes += bytes;
         this.#connection.send(pub.text);

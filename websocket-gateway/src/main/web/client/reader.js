@@ -23,6 +23,8 @@ const ASYNC_DISPOSE = /** @type {any} */ (Symbol.asyncDispose ?? Symbol.for('Sym
 export class Reader {
   isStarted = false;
   isDone = false;
+  /** True if the reader was open when it came to this connection by a move. The application is not told that it opens again. */
+  hasMoved = false;
   #options;
   #link;
   #closingFrame;
@@ -93,10 +95,11 @@ export class Reader {
   }
 
   emit(event) {
-    this.#options.onEvent?.(event);
+    if (event.type !== 'open' || !this.hasMoved) this.#options.onEvent?.(event);
   }
 
   onLost() {
+    this.hasMoved = false;
     this.emit({ type: 'reconnecting' });
   }
 

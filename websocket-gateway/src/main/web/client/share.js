@@ -16,6 +16,10 @@ export class Share extends Reader {
   #life = 0;
   /** The credit for taken records. It is granted when the application requests the next record, so no further one is locked while it works. */
   #owed = { records: 0, bytes: 0 };
+  /** The records that the application has taken and not yet answered, with the time at which each lock ends. @type {Map<object, number>} */
+  #inWork = new Map();
+  #isLeaving = false;
+  #isStopped = false;
 
   /** @param {import('./reader.js').Link} link */
   constructor(topic, options, link) {
@@ -42,15 +46,37 @@ export class Share extends Reader {
   }
 
   take() {
-    if (this.#queue.length === 0) return undefined;
-    const { record, cost } = this.#queue.shift();
+    if (this.#queue.length === 0 || this.#isStopped) return undefined;
+    const { record, cost, lockMs } = this.#queue.shift();
+    this.#dropExpired();
+    this.#inWork.set(record, performance.now() + lockMs);
     this.#owed.records++;
     this.#owed.bytes += cost;
     return record;
   }
 
+  /**
+   * Locks end with their connection, so before a move the member takes no more. Returns true once the application has answered its records.
+   *
+   * @param {boolean} isLate true if it should begin no further record
+   */
+  finish(isLate) {
+    this.#isLeaving = true;
+    this.#isStopped = isLate;
+    this.#dropExpired();
+    return this.#inWork.size === 0 && (isLate || this.#queue.length === 0);
+  }
+
+  /** An application need not answer a record. */
+  #dropExpired() {
+    for (const [record, until] of this.#inWork) {
+      if (until > performance.now()) return;
+      this.#inWork.delete(record);
+    }
+  }
+
   #grant() {
-    if (this.#owed.records > 0) this.#link.send({ type: 'credit', id: this.id, ...this.#owed });
+    if (this.#owed.records > 0 && !this.#isLeaving) this.#link.send({ type: 'credit', id: this.id, ...this.#owed });
     this.#owed = { records: 0, bytes: 0 };
   }
 
@@ -58,6 +84,8 @@ export class Share extends Reader {
     this.#life++;
     this.#queue = [];
     this.#owed = { records: 0, bytes: 0 };
+    this.#inWork.clear();
+    this.#isLeaving = this.#isStopped = false;
     return { type: 'share', id: this.id, topic: this.#topic, group: this.#group, credit: this.#window };
   }
 
@@ -66,7 +94,9 @@ export class Share extends Reader {
     if (frame.type !== 'shared') return;
     const life = this.#life;
     frame.records.forEach(({ deliveries, record: it }, i) => {
+      const record = new Received(it, frame.partition);
       const say = (as) => {
+        if (this.#inWork.delete(record) && as === 'renew') this.#inWork.set(record, performance.now() + frame.lockMs);
         const answered = life === this.#life
           ? this.#link.ask({ type: 'answer', partition: frame.partition, offsets: [it.offset], as })
           : Promise.reject(new TailraceError('not-assigned', false, 'the connection was lost or closed, and the record comes again'));
@@ -74,10 +104,11 @@ export class Share extends Reader {
         return answered;
       };
       this.#queue.push({
-        record: Object.assign(new Received(it, frame.partition), {
+        record: Object.assign(record, {
           deliveries, accept: () => say('accept'), release: () => say('release'), reject: () => say('reject'), renew: () => say('renew'),
         }),
         cost: i === 0 ? frame.bytes : 0,
+        lockMs: frame.lockMs,
       });
     });
     this.deliver();

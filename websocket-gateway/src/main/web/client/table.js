@@ -13,6 +13,9 @@ import { subFrame } from './subscription.js';
 /** The least time between two results of the iteration, as each copies all rows. */
 const YIELD_MS = 30;
 
+/** After a move, a table stays "live" for this long while the new node loads it. */
+const MOVED_TABLE_MS = 2_000;
+
 export class Table extends Reader {
   /** @type {'connecting' | 'live' | 'reconnecting' | 'failed' | 'closed'} */
   state = 'connecting';
@@ -37,6 +40,7 @@ export class Table extends Reader {
   #isLoaded = false;
   #isChanged = false;
   #pause;
+  #moveTimer;
 
   /** @param {import('./reader.js').Link} link */
   constructor(topic, options, link) {
@@ -89,6 +93,7 @@ export class Table extends Reader {
   end() {
     if (this.state !== 'failed') this.state = 'closed';
     clearTimeout(this.#pause);
+    this.#endMove();
     super.end();
   }
 
@@ -112,6 +117,8 @@ export class Table extends Reader {
   frame() {
     const frame = { ...subFrame(this.#topic, this.#options, this.#link), credit: this.#window.open() };
     this.#isOpen = false;
+    this.#endMove();
+    if (this.hasMoved) this.#moveTimer = setTimeout(() => this.#onSlowMove(), MOVED_TABLE_MS);
     this.#log = this.#link.has('table') && !this.#exceedsNode ? undefined : new LogTable(this.#options.filter);
     if (this.#log) return { ...frame, from: 'earliest', mode: this.#options.everyMs ? 'sample' : 'latest-per-key' };
     return { ...frame, type: 'table', token: this.#token };
@@ -143,7 +150,8 @@ export class Table extends Reader {
     }
     this.#token = token;
     if (isChanged && !this.#snapshot) this.#show(target);
-    if (state === 'loading') return this.#setLoading();
+    if (state === 'loading') return void (this.#moveTimer ?? this.#setLoading());
+    this.#endMove();
     if (this.#snapshot) this.#show(new Map([...target].sort(([, a], [, b]) => a.timestamp - b.timestamp || a.partition - b.partition || a.offset - b.offset)));
     this.#isLoaded = true;
     this.#setState('live', state === 'partial');
@@ -154,6 +162,17 @@ export class Table extends Reader {
     this.#shown = rows;
     this.#snapshot = this.#rows = undefined;
     this.#isChanged = true;
+  }
+
+  #onSlowMove() {
+    this.#endMove();
+    this.#setLoading();
+    this.deliver();
+  }
+
+  #endMove() {
+    clearTimeout(this.#moveTimer);
+    this.#moveTimer = undefined;
   }
 
   #setLoading() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Carries the frames of a WebSocket by long polling. One waiting request serves all subscriptions, and a proxy may buffer its response.
 
+import { MOVED } from '../client/close-codes.js';
+
 /** The close code of a WebSocket whose connection broke. */
 export const BROKEN = 1006;
 
@@ -80,7 +82,8 @@ export class PollingSocket {
     this.#wake();
     const abort = () => this.#requests.abort();
     // The node takes an aborted poll for a broken connection, so the goodbye goes first.
-    if (code === 1000) post(this.#url, { op: 'close' }, { body: this.#secret, keepalive: true, signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }).then(abort, abort);
+    const op = { 1000: 'close', [MOVED]: 'moved' }[code];
+    if (op) post(this.#url, { op }, { body: this.#secret, keepalive: true, signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }).then(abort, abort);
     else abort();
   }
 

@@ -320,11 +320,8 @@ public final class Broker {
         return gateway.stop(stopBudget().drainTimeoutMs(SteadyClock.nowMs() - stopStartMs));
     }
 
-    /** A stopping node of a shared address is not ready for new clients, since it would cut their relays. */
     private Future<List<String>> readiness() {
-        return stopping && !config.listeners().loadBalancer().shared().isEmpty()
-                ? Future.failedFuture(new NotReadyException("this node is stopping"))
-                : core.health.readiness();
+        return stopping ? Future.failedFuture(new NotReadyException("this node is stopping")) : core.health.readiness();
     }
 
     /** Kafka connections at the gateway share the APIs and the budgets of the listeners. */
@@ -361,7 +358,7 @@ public final class Broker {
     }
 
     private StopBudget stopBudget() {
-        return new StopBudget(config.cluster().shutdownWaitMs());
+        return new StopBudget(config.cluster().shutdownWaitMs(), config.http().moveTimeoutMs());
     }
 
     /** Completes, with the reason, if the node can go on no longer: the process must stop. */
@@ -375,8 +372,12 @@ public final class Broker {
         stopping = true;
         core.health.stopping();
         Promise<Void> stopped = Promise.promise();
-        core.stop().eventually(this::stampStop).onComplete(closed -> vertx.close()
-                .onComplete(gone -> {
+        // Browsers move before the handover, which fences the node, and so ends its presence lists and long polling.
+        long moveMs = broken.future().isComplete() ? 0 : config.http().moveTimeoutMs();
+        gateway.moveClients(moveMs)
+                .compose(moved -> core.stop())
+                .eventually(this::stampStop)
+                .onComplete(closed -> vertx.close().onComplete(gone -> {
                     storage.space().close();
                     storage.locks().close();
                     stopped.complete();

@@ -41,6 +41,7 @@ import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.Lookups;
+import io.tailrace.gateway.loop.ClientMoves;
 import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.presence.Audience;
 import io.tailrace.gateway.presence.Presence;
@@ -87,6 +88,7 @@ final class GatewayDeployment {
     private final DiskSpace space;
     private final AtomicReference<@Nullable String> deployed = new AtomicReference<>();
     private final AtomicReference<@Nullable Followers> followers = new AtomicReference<>();
+    private volatile @Nullable ClientMoves moves;
 
     GatewayDeployment(Vertx vertx, BrokerConfig config, DiskSpace space) {
         this.space = space;
@@ -176,6 +178,7 @@ final class GatewayDeployment {
                 peers.registry(),
                 node,
                 GatewayVerticle.sessions(),
+                startMoves(metadata, users.audience()),
                 new TailReaders(
                         config.node().shards(), id -> metadata.image().topic(id).isPresent()),
                 recent,
@@ -286,6 +289,19 @@ final class GatewayDeployment {
                 http.port(),
                 failure.getMessage());
         return Future.succeededFuture(OptionalInt.empty());
+    }
+
+    private ClientMoves startMoves(MetadataView metadata, Audience audience) {
+        ClientMoves started = new ClientMoves(
+                vertx, config.node().id(), metadata, audience, config.http().rebalances());
+        moves = started;
+        return started;
+    }
+
+    /** Moves the clients to other nodes. Only the first call has an effect. */
+    Future<Void> moveClients(long timeoutMs) {
+        ClientMoves started = moves;
+        return started == null ? Future.succeededFuture() : started.evacuate(timeoutMs);
     }
 
     Future<Void> stop(long drainTimeoutMs) {

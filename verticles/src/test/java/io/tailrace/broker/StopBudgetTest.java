@@ -3,6 +3,7 @@ package io.tailrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.config.HttpConfig;
 import io.tailrace.cluster.controller.ControllerConfig.Scaling;
 import io.tailrace.support.Golden;
 import java.io.IOException;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class StopBudgetTest {
 
-    private final StopBudget budget = new StopBudget(Scaling.DEFAULT_SHUTDOWN_WAIT_MS);
+    private final StopBudget budget = new StopBudget(Scaling.DEFAULT_SHUTDOWN_WAIT_MS, HttpConfig.DEFAULT_MOVE_MS);
 
     /** {@code conf/kubernetes/check} has the same test for pods. */
     @ParameterizedTest
@@ -30,6 +31,12 @@ final class StopBudgetTest {
                         .map(seconds -> 1000 * Long.parseLong(seconds.group(1))))
                 .hasSize(services)
                 .containsOnly(budget.timeoutMs());
+    }
+
+    @Test
+    void aLongerMoveOfBrowsersTakesNoTimeFromTheOtherSteps() {
+        assertThat(new StopBudget(Scaling.DEFAULT_SHUTDOWN_WAIT_MS, 120_000).drainTimeoutMs(120_000))
+                .isEqualTo(budget.drainTimeoutMs(HttpConfig.DEFAULT_MOVE_MS));
     }
 
     @Test

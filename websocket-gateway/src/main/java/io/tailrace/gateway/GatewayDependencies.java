@@ -14,6 +14,7 @@ import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.lookup.Lookups;
+import io.tailrace.gateway.loop.ClientMoves;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;
 import io.tailrace.gateway.subscription.EndUsers;
@@ -41,6 +42,7 @@ public record GatewayDependencies(
         SchemaRegistry registry,
         Visitor node,
         PublishSessions sessions,
+        ClientMoves moves,
         TailReaders tails,
         RecentReads recentReads,
         Lookups keys,

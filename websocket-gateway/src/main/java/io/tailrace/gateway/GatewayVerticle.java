@@ -103,6 +103,7 @@ public final class GatewayVerticle extends VerticleBase {
                 deps.telling().scrape(),
                 deps.telling().troubles(),
                 deps.sessions(),
+                deps.moves(),
                 deps.streams(),
                 deps.kafka().open(vertx, context),
                 deps.newcomers());

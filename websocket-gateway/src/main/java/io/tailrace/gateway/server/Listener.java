@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.frames.SocketFlusher;
+import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.OriginPolicy;
 import io.tailrace.gateway.httpapi.HttpSite;
 import io.tailrace.gateway.httpapi.RegistrySite;
@@ -66,6 +67,7 @@ public final class Listener {
     private final Admission admission;
     private final Limits limits = Limits.defaults();
     private final PingTimer pingTimer;
+    private final Runnable onListening;
 
     /**
      * The listener's settings.
@@ -102,6 +104,7 @@ public final class Listener {
         this.admission = new Admission(rules.handshakes(), System.nanoTime());
         this.pingTimer = new PingTimer(vertx, MAX_CONNECTIONS, limits.pingMs());
         ContextInternal context = ((ContextInternal) vertx.getOrCreateContext()).unwrap();
+        this.onListening = () -> served.moves().add(context, pingTimer);
         LoopDependencies shared = new LoopDependencies(
                 rules.nodeId(),
                 context,
@@ -109,6 +112,7 @@ public final class Listener {
                 new TopicFinder(metadata),
                 limits,
                 pingTimer,
+                served.moves(),
                 new SocketFlusher(context.nettyEventLoop()),
                 served.sessions(),
                 new HttpAuthenticator(rules.access(), served.loop().users()),
@@ -126,6 +130,9 @@ public final class Listener {
                 .connectionHandler(onConnection)
                 .requestHandler(registry::handle);
         server.requestHandler(request -> {
+            if (!served.moves().wantsClients() && !Handshakes.isOne(request)) {
+                Answers.closeAfter(request);
+            }
             if (Handshakes.isOne(request)) {
                 handshakes.onRequest(request);
             } else if (Handshakes.opensPolling(request)) {
@@ -177,7 +184,13 @@ public final class Listener {
      * @return the bound port, which the system chooses if {@code port} is 0
      */
     public Future<Integer> listen(int port, String host) {
-        return server.listen(port, host).map(HttpServer::actualPort);
+        return server.listen(port, host)
+                .andThen(bound -> {
+                    if (bound.succeeded()) {
+                        onListening.run();
+                    }
+                })
+                .map(HttpServer::actualPort);
     }
 
     /** Also serves the schema registry on a separate port. Does nothing if {@code port} is 0. */

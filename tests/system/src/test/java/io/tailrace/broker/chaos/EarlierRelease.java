@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** The release that the option {@code --earlier} names. */
-final class EarlierRelease {
+public final class EarlierRelease {
 
     private EarlierRelease() {}
 
     /** Returns the command that runs the release in this jar or archive. An archive is unpacked in {@code dir}. */
-    static List<String> command(String file, Path dir) throws IOException, InterruptedException {
+    public static List<String> command(String file, Path dir) throws IOException, InterruptedException {
         Path jar = Path.of(file).toAbsolutePath();
         if (!Files.isRegularFile(jar)) {
             throw new IllegalArgumentException("--earlier: there is no file " + jar);

@@ -13,6 +13,8 @@ import java.util.stream.Stream;
  * @param allowedOrigins other origins that may connect
  * @param handshakesPerSecond maximum WebSocket handshakes per second and core
  * @param handshakeBurst handshakes that may exceed that rate after an idle period
+ * @param moveTimeoutMs the time in which a stopping node moves its clients
+ * @param rebalances true if the node moves clients to nodes that have fewer
  * @param encrypts whether the port accepts only TLS
  * @param asksForPassword whether clients must log in
  * @param login the identity provider; absent if browsers prompt for a name and password
@@ -28,6 +30,8 @@ public record HttpConfig(
         TrustedProxies trustedProxies,
         int handshakesPerSecond,
         int handshakeBurst,
+        int moveTimeoutMs,
+        boolean rebalances,
         boolean encrypts,
         boolean asksForPassword,
         Optional<OpenIdConfig> login,
@@ -37,6 +41,9 @@ public record HttpConfig(
         RegistryConfig registry,
         HttpReach reach,
         boolean inContainer) {
+    /** The default of {@code http.shutdown.move.ms}. */
+    public static final int DEFAULT_MOVE_MS = 20_000;
+
     static final String AUTO = "auto";
 
     /** The name under which nodes register where Kafka's protocol is served over WebSocket. */
@@ -116,6 +123,20 @@ public record HttpConfig(
             1_000_000,
             "connections",
             "Handshakes per core that may exceed http.handshakes.per.second after an idle period.");
+    static final Key<Integer> SHUTDOWN_MOVE = Key.integer(
+            "http.shutdown.move.ms",
+            DEFAULT_MOVE_MS,
+            0,
+            3_600_000,
+            "ms",
+            "Maximum time in which a stopping node moves its browsers to other nodes. With 0, it closes their connections at once."
+                    + " Time above the default adds to the time limit of a stop.");
+
+    static final Key<Boolean> REBALANCE = Key.flag(
+            "http.rebalance.enable",
+            true,
+            "Whether the node gradually moves browsers to nodes that have over a tenth fewer connections.");
+
     static final Key<Boolean> COMPRESSION = Key.flag(
             "http.compression.enable",
             false,
@@ -141,6 +162,8 @@ public record HttpConfig(
                             AUTHENTICATION,
                             HANDSHAKES_PER_SECOND,
                             HANDSHAKE_BURST,
+                            SHUTDOWN_MOVE,
+                            REBALANCE,
                             COMPRESSION,
                             ADVERTISED,
                             DEVELOPMENT_TOPIC),
@@ -159,6 +182,8 @@ public record HttpConfig(
                 trustedProxies(settings),
                 settings.get(HANDSHAKES_PER_SECOND),
                 settings.get(HANDSHAKE_BURST),
+                settings.get(SHUTDOWN_MOVE),
+                settings.get(REBALANCE),
                 encrypts,
                 asksForPassword,
                 authentication.equals("oidc")

@@ -2,13 +2,17 @@
 package io.tailrace.gateway.http;
 
 import io.tailrace.gateway.session.ErrorCode;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** Writes short HTTP responses. */
@@ -87,6 +91,19 @@ public final class Answers {
                     .putHeader("cache-control", "no-store")
                     .end(body)
                     .onFailure(lost -> {});
+        }
+    }
+
+    /** Closes the connection after the response, so that a load balancer can choose another node for the next request. */
+    public static void closeAfter(HttpServerRequest request) {
+        if (request.version() == HttpVersion.HTTP_2 && !request.isSSL()) {
+            return; // This is no browser, and older versions of Java's client fail their requests on GOAWAY.
+        }
+        if (request.version() == HttpVersion.HTTP_2 || request.response().headWritten()) {
+            // The time limit must not cut the connection's event streams.
+            Future<Void> unused = request.connection().shutdown(1, TimeUnit.DAYS);
+        } else {
+            request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
         }
     }
 }

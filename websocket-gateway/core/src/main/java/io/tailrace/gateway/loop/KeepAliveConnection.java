@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.loop;
 
+import io.tailrace.gateway.session.MoveRequest;
+
 /** A connection that {@link PingTimer} checks periodically and notifies when the server stops. */
 public interface KeepAliveConnection {
 
@@ -13,6 +15,19 @@ public interface KeepAliveConnection {
      * @param afterMs the client's delay, which spreads the reconnects
      */
     void drain(long afterMs);
+
+    /** Like {@link #drain}, but lets a message end that has begun. */
+    default void dismiss(long afterMs) {
+        drain(afterMs);
+    }
+
+    /** Returns true if the client follows a request with this reason. */
+    default boolean canMove(MoveRequest.Reason reason) {
+        return false;
+    }
+
+    /** Asks the client to continue at another node. It is served until it closes this connection. */
+    default void move(MoveRequest request) {}
 
     /** Closes the connection if its token has expired or was revoked. */
     default void recheck() {}

@@ -24,6 +24,7 @@ public record LoopDependencies(
         TopicFinder topics,
         Limits limits,
         PingTimer pingTimer,
+        ClientMoves moves,
         SocketFlusher flusher,
         PublishSessions sessions,
         HttpAuthenticator authenticator,

@@ -8,6 +8,8 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /**
  * Pings the long-lived connections of one event loop. One timer serves all of them, a few per tick, because thousands
@@ -20,6 +22,7 @@ public final class PingTimer {
 
     private static final long NO_TIMER = -1;
     private static final long RECHECK_MS = 100;
+    private static final int RECHECKS_PER_STEP = 5_000;
 
     private final Vertx vertx;
     private final int most;
@@ -33,8 +36,11 @@ public final class PingTimer {
 
     private long timer = NO_TIMER;
     private int tick;
-    private int size;
-    private boolean rechecks;
+    private final AtomicInteger size = new AtomicInteger();
+    private int recheckedTick;
+
+    /** The number of groups that must still be rechecked. */
+    private int uncheckedTicks;
 
     /**
      * @param most the maximum number of connections
@@ -51,7 +57,7 @@ public final class PingTimer {
 
     /** Returns true if a new long-lived connection must be refused, by this loop's limit or the node's memory budget. */
     public boolean isFull() {
-        return size >= most || !GatewayMemory.ofThisProcess().admitsClient();
+        return size() >= most || !GatewayMemory.ofThisProcess().admitsClient();
     }
 
     private Set<KeepAliveConnection> round(KeepAliveConnection connection) {
@@ -59,15 +65,15 @@ public final class PingTimer {
     }
 
     public void add(KeepAliveConnection connection) {
-        size += round(connection).add(connection) ? 1 : 0;
+        size.addAndGet(round(connection).add(connection) ? 1 : 0);
         if (timer == NO_TIMER) {
             timer = vertx.setPeriodic(tickMs, due -> tick(SteadyClock.nowMs()));
         }
     }
 
     public void remove(KeepAliveConnection connection) {
-        size -= round(connection).remove(connection) ? 1 : 0;
-        if (size == 0 && timer != NO_TIMER) {
+        size.addAndGet(round(connection).remove(connection) ? -1 : 0);
+        if (size() == 0 && timer != NO_TIMER) {
             vertx.cancelTimer(timer);
             timer = NO_TIMER;
         }
@@ -93,7 +99,7 @@ public final class PingTimer {
      * @param spreadMs the time over which the reconnects are spread
      */
     public void drain(long spreadMs) {
-        List<KeepAliveConnection> all = rounds.stream().flatMap(Set::stream).toList();
+        List<KeepAliveConnection> all = all().toList();
         for (int i = 0; i < all.size(); i++) {
             all.get(i).drain((i + 1) * spreadMs / all.size());
         }
@@ -101,19 +107,36 @@ public final class PingTimer {
 
     /**
      * Makes every connection check whether its token was revoked. The check is delayed by a tenth of a second, so that
-     * one check covers many revocations.
+     * one check covers many revocations. Many connections take several such steps.
      */
     public void recheck() {
-        if (!rechecks && size > 0) {
-            rechecks = true;
-            vertx.setTimer(RECHECK_MS, due -> {
-                rechecks = false;
-                rounds.stream().flatMap(Set::stream).toList().forEach(KeepAliveConnection::recheck);
-            });
+        if (size() == 0) {
+            return;
         }
+        if (uncheckedTicks == 0) {
+            vertx.setTimer(RECHECK_MS, due -> recheckSome());
+        }
+        uncheckedTicks = TICKS;
     }
 
+    private void recheckSome() {
+        List<KeepAliveConnection> some = new ArrayList<>();
+        for (; uncheckedTicks > 0 && some.size() < RECHECKS_PER_STEP; uncheckedTicks--) {
+            recheckedTick = (recheckedTick + 1) % TICKS;
+            some.addAll(rounds.get(recheckedTick));
+        }
+        if (uncheckedTicks > 0) {
+            vertx.setTimer(RECHECK_MS, due -> recheckSome());
+        }
+        some.forEach(KeepAliveConnection::recheck);
+    }
+
+    Stream<KeepAliveConnection> all() {
+        return rounds.stream().flatMap(Set::stream);
+    }
+
+    /** Returns the number of connections. Any thread may call it. */
     public int size() {
-        return size;
+        return size.get();
     }
 }

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
@@ -32,6 +33,7 @@ public final class Audience {
     private static final int MAX_REJECTIONS = 20;
     private static final int MAX_TEXT_CHARS = 200;
     private static final long TIMEOUT_MS = 2_000;
+    private static final String LOAD = "load";
 
     private final Vertx vertx;
     private final int nodeId;
@@ -41,6 +43,7 @@ public final class Audience {
     private final Map<String, Integer> subscriptions = new ConcurrentHashMap<>();
     private final Deque<JsonObject> rejections = new ArrayDeque<>();
     private long rejectedTokens;
+    private volatile Supplier<JsonObject> load = this::report;
 
     public Audience(Vertx vertx, int nodeId, MetadataView metadata) {
         this.vertx = vertx;
@@ -55,8 +58,18 @@ public final class Audience {
         if (request.body() instanceof JsonObject query) {
             open.answer(query).onSuccess(request::reply).onFailure(why -> request.fail(0, why.toString()));
         } else {
-            request.reply(report());
+            request.reply(LOAD.equals(request.body()) ? load.get() : report());
         }
+    }
+
+    /** Sets this node's response to {@link #load}. */
+    public void reportLoad(Supplier<JsonObject> source) {
+        load = source;
+    }
+
+    /** Requests the load of a node. A node before 0.6.0 responds with its whole report. */
+    public Future<JsonObject> load(int node) {
+        return request(node, LOAD);
     }
 
     /** Registers a WebSocket or an event stream. It must be called on the connection's event loop. */

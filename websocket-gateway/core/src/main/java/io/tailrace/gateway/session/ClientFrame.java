@@ -17,8 +17,16 @@ public sealed interface ClientFrame {
      * @param session the publish session that detects repeated records; empty for none
      * @param token authenticates the client, or extends its login
      * @param name the name that the client chose for itself, for operators
+     * @param canMove true if the client follows {@link ServerFrame.Move}
+     * @param moving present if the client still has a connection, which it keeps if this node declines
      */
-    record Hello(Optional<Session> session, Optional<String> token, Optional<String> name) implements ClientFrame {
+    record Hello(
+            Optional<Session> session,
+            Optional<String> token,
+            Optional<String> name,
+            boolean canMove,
+            Optional<Moving> moving)
+            implements ClientFrame {
 
         /** Leaves out the token, so that it never appears in a log. */
         @Override
@@ -26,6 +34,9 @@ public sealed interface ClientFrame {
             return "Hello[" + session + "]";
         }
     }
+
+    /** A client's move from the node {@code from} to one with fewer than {@code below} connections. */
+    record Moving(long from, long below) {}
 
     /**
      * The publish session that a client opens or resumes.

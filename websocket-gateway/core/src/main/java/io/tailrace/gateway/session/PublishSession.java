@@ -174,6 +174,19 @@ public final class PublishSession {
         return effects;
     }
 
+    /** Returns true if the client has written at another node since it was here, so that this state is outdated. */
+    synchronized boolean isBehind(ClientFrame.Session named) {
+        return named.producerId() >= 0
+                && (named.producerId() != producerId
+                        || named.receipts().stream().anyMatch(this::isBehind));
+    }
+
+    private boolean isBehind(PublishReceipt receipt) {
+        State state = lanes.get(new Lane(receipt.topicId(), receipt.partition()));
+        // Sequence numbers wrap around, so the nearer half counts as ahead.
+        return state == null || PublishReceipt.after(receipt.sequence(), -state.sequence) < Integer.MAX_VALUE / 2;
+    }
+
     /** Detaches a closed connection, unless a newer one has replaced it. */
     public synchronized void leave(Client gone) {
         if (client == gone) {

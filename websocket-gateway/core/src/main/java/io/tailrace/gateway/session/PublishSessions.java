@@ -80,7 +80,10 @@ public final class PublishSessions {
         }
         String key = owner + '\n' + named.id();
         Kept known = sessions.get(key);
-        if (known != null) {
+        if (known != null && known.session.isBehind(named)) {
+            sessions.remove(key);
+            end(known);
+        } else if (known != null) {
             known.usedMs = nowMs;
             return Optional.of(new Entered(known.session, true));
         }
@@ -110,15 +113,18 @@ public final class PublishSessions {
             if (!kept.session.isLeft()) {
                 kept.usedMs = nowMs;
             } else if (nowMs - kept.usedMs > KEPT_MS) {
-                restoredLanes -= kept.restoredLanes;
-                byOwner.computeIfPresent(
-                        kept.owner,
-                        (owner, used) -> used.sessions == 1
-                                ? null
-                                : new Usage(used.sessions - 1, used.lanes - kept.restoredLanes));
-                kept.session.end();
+                end(kept);
                 each.remove();
             }
         }
+    }
+
+    private void end(Kept kept) {
+        restoredLanes -= kept.restoredLanes;
+        byOwner.computeIfPresent(
+                kept.owner,
+                (owner, used) ->
+                        used.sessions == 1 ? null : new Usage(used.sessions - 1, used.lanes - kept.restoredLanes));
+        kept.session.end();
     }
 }

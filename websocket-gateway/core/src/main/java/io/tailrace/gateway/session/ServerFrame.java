@@ -186,6 +186,13 @@ public sealed interface ServerFrame {
     record Pong() implements ServerFrame {}
 
     /**
+     * Asks the client to continue at another node.
+     *
+     * @param nodes the addresses of the request's targets; empty behind a proxy
+     */
+    record Move(MoveRequest request, List<String> nodes) implements ServerFrame {}
+
+    /**
      * The server is stopping. The client should reconnect after this delay, which differs between clients so that they
      * do not all reconnect at once.
      */

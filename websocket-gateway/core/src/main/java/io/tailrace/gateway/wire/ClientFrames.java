@@ -157,8 +157,11 @@ public final class ClientFrames {
     private static ClientFrame hello(JsonFields fields) {
         Optional<String> token = fields.has("token") ? Optional.of(fields.text("token")) : Optional.empty();
         Optional<String> name = fields.has("name") ? Optional.of(name(fields.text("name"))) : Optional.empty();
+        boolean canMove = fields.has("canMove") && fields.truth("canMove");
+        Optional<ClientFrame.Moving> moving =
+                fields.has("moving") ? Optional.of(moving(fields.object("moving"))) : Optional.empty();
         if (!fields.has("session")) {
-            return new ClientFrame.Hello(Optional.empty(), token, name);
+            return new ClientFrame.Hello(Optional.empty(), token, name, canMove, moving);
         }
         String session = session(fields.text("session"));
         return new ClientFrame.Hello(
@@ -168,7 +171,13 @@ public final class ClientFrames {
                         fields.has("producer") ? fields.text("producer") : "",
                         receipts(fields.list("receipts")))),
                 token,
-                name);
+                name,
+                canMove,
+                moving);
+    }
+
+    private static ClientFrame.Moving moving(JsonFields fields) {
+        return new ClientFrame.Moving(fields.number("from"), fields.number("below", Long.MAX_VALUE));
     }
 
     /** Returns the session id if its format is valid, and throws {@link BadFrameException} otherwise. */

@@ -99,8 +99,17 @@ public final class ServerFrames {
             case ServerFrame.Producer it -> type("producer").put("producer", it.text());
             case ServerFrame.Failed it -> failed(it);
             case ServerFrame.Pong it -> type("pong");
+            case ServerFrame.Move it -> move(it);
             case ServerFrame.Drain it -> type("drain").put("afterMs", it.afterMs());
         };
+    }
+
+    private static JsonObject move(ServerFrame.Move it) {
+        JsonObject move = type("move")
+                .put("reason", it.request().reason().text())
+                .put("withinMs", it.request().withinMs());
+        it.request().below().ifPresent(below -> move.put("below", below));
+        return it.nodes().isEmpty() ? move : move.put("nodes", new JsonArray(it.nodes()));
     }
 
     private static JsonObject welcome(ServerFrame.Welcome it) {

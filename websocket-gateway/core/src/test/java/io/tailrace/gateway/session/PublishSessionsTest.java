@@ -36,6 +36,24 @@ final class PublishSessionsTest {
         assertThat(enter("me", 60_000)).isEqualTo(new PublishSessions.Entered(first.session(), true));
     }
 
+    /** With its old sequence numbers, the log would drop the client's next records as duplicates. */
+    @Test
+    void replacesASessionThatHasContinuedAtAnotherNode() {
+        PublishSession withoutProducer = enter("me", 0).session();
+        PublishSession first = returnWith(Integer.MAX_VALUE - 1);
+        assertThat(first).isNotSameAs(withoutProducer);
+        assertThat(returnWith(Integer.MAX_VALUE - 1)).isSameAs(first);
+        assertThat(returnWith(Integer.MAX_VALUE - 9)).as("answers were lost").isSameAs(first);
+        assertThat(returnWith(3)).isNotSameAs(first);
+    }
+
+    private PublishSession returnWith(int sequence) {
+        List<PublishReceipt> receipts = List.of(new PublishReceipt(RECEIPT.topicId(), 2, sequence));
+        return sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", receipts), 0)
+                .orElseThrow()
+                .session();
+    }
+
     @Test
     void belongsToTheUserThatCreatedIt() {
         enter("me", 0);

@@ -13,6 +13,7 @@ import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.GapReason;
 import io.tailrace.gateway.session.Limits;
+import io.tailrace.gateway.session.MoveRequest;
 import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ServerFrame;
@@ -101,6 +102,9 @@ final class AsyncApiTest {
             new ServerFrame.Failed(OptionalLong.of(1), OptionalLong.empty(), ErrorCode.LIMIT, "no"),
             new ServerFrame.Failed(OptionalLong.empty(), OptionalLong.of(1), ErrorCode.LIMIT, "no"),
             new ServerFrame.Pong(),
+            new ServerFrame.Move(
+                    new MoveRequest(MoveRequest.Reason.REBALANCE, 5_000, OptionalLong.of(900), Set.of(2)),
+                    List.of("ws://b/v1/socket")),
             new ServerFrame.Drain(2_000));
 
     private static JsonObject document;

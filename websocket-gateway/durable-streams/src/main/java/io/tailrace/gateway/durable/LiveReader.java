@@ -52,6 +52,7 @@ final class LiveReader implements KeepAliveConnection {
     private int stalledPings;
     private @Nullable StreamMemory streamMemory;
     private boolean isOver;
+    private boolean isDismissed;
 
     LiveReader(
             RoutingContext ctx,
@@ -65,7 +66,7 @@ final class LiveReader implements KeepAliveConnection {
         this.reads = reads;
     }
 
-    /** Sets the response to a token that expires during the wait. With 401, a stock client would not try its next token. */
+    /** Sets the response to a token that expires during the wait, or to a stop. With 401, a stock client would not try its next token. */
     void onExpiry(Runnable response) {
         onExpiry = response;
     }
@@ -138,7 +139,7 @@ final class LiveReader implements KeepAliveConnection {
 
     private void proceed(StreamRequest request, EventEncoder encoder, StreamReply reply, Future<Void> sent) {
         sent.onFailure(lost -> drain(0)).onSuccess(done -> {
-            if (reply.closed() || SteadyClock.nowMs() - startMs >= LIFETIME_MS && encoder.isFlushed()) {
+            if (reply.closed() || isDismissed || SteadyClock.nowMs() - startMs >= LIFETIME_MS && encoder.isFlushed()) {
                 drain(0);
             } else {
                 read(
@@ -204,6 +205,20 @@ final class LiveReader implements KeepAliveConnection {
         }
         if (response.headWritten() || Answers.confirmLogin(ctx)) {
             drain(0);
+        }
+    }
+
+    @Override
+    public void dismiss(long afterMs) {
+        if (isOver || response.ended()) {
+            return;
+        }
+        isDismissed = true;
+        Answers.closeAfter(ctx.request());
+        if (!response.headWritten() && onExpiry != null) {
+            onExpiry.run();
+        } else if (hasEvents && !isWriting) {
+            drain(afterMs);
         }
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.gateway.httpapi;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Grant;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.KeepAliveConnection;
 import io.tailrace.gateway.loop.LoopDependencies;
@@ -31,6 +32,7 @@ import io.tailrace.gateway.wire.Older;
 import io.tailrace.gateway.wire.ServerFrames;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -70,6 +72,7 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
      */
     private static final Buffer COMMENT = Buffer.buffer(":\n");
 
+    private final HttpServerRequest request;
     private final HttpServerResponse response;
     private final Visitor visitor;
     private final LoopDependencies shared;
@@ -109,7 +112,7 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
     private long expiryTimer = ExpiryTimer.NONE;
 
     EventStream(
-            HttpServerResponse response,
+            HttpServerRequest request,
             Visitor visitor,
             LoopDependencies shared,
             TopicImage topic,
@@ -119,7 +122,8 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
         this.member = member;
         this.topic = topic;
         this.view = view;
-        this.response = response;
+        this.request = request;
+        this.response = request.response();
         this.visitor = visitor;
         this.shared = shared;
         this.topicId = topic.id();
@@ -329,6 +333,16 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
             String last = unwritten.isEmpty() ? "retry: " + afterMs + "\n\n" : "";
             unwritten.clear();
             end(last);
+        }
+    }
+
+    @Override
+    public void dismiss(long afterMs) {
+        if (!isOver() && !ending) {
+            delivery().reportPositions();
+            Answers.closeAfter(request);
+            ending = true;
+            write(Buffer.buffer("retry: " + afterMs + "\n\n"));
         }
     }
 

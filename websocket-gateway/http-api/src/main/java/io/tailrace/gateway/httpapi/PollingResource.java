@@ -101,7 +101,8 @@ record PollingResource(LoopDependencies shared) {
                     case "poll" -> PolledSockets.Operation.POLL;
                     case "send" -> PolledSockets.Operation.SEND;
                     case "close" -> PolledSockets.Operation.CLOSE;
-                    default -> throw BadFrameException.of("op must be open, poll, send or close");
+                    case "moved" -> PolledSockets.Operation.MOVED;
+                    default -> throw BadFrameException.of("op must be open, poll, send, close or moved");
                 };
         Buffer body = Objects.requireNonNullElse(ctx.body().buffer(), Buffer.buffer(0));
         int end = PolledSockets.endOfLine(body, 0);

@@ -230,7 +230,7 @@ final class RecordsResource {
             GatewayMemory.Reservation subscription = Delivery.tryReserve(visitor, view.filter(), partitions);
             if (subscription != null) {
                 start.accept(
-                        new EventStream(ctx.response(), visitor, shared, topic, view, stream, member), subscription);
+                        new EventStream(ctx.request(), visitor, shared, topic, view, stream, member), subscription);
                 return;
             }
             stream.close();

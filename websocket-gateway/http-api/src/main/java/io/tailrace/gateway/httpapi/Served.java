@@ -4,6 +4,7 @@ package io.tailrace.gateway.httpapi;
 import io.tailrace.gateway.admin.AdminRoutes;
 import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.kafka.KafkaSockets;
+import io.tailrace.gateway.loop.ClientMoves;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;
 import io.tailrace.gateway.subscription.EventLoopServices;
@@ -22,6 +23,7 @@ public record Served(
         Supplier<Future<String>> scrape,
         Supplier<Future<List<String>>> troubles,
         PublishSessions sessions,
+        ClientMoves moves,
         DurableStreams streams,
         KafkaSockets.Loop kafka,
         Handler<HttpConnection> newcomers) {}

@@ -75,7 +75,6 @@ public final class Handshakes {
     private final OriginPolicy origins;
     private final HttpAuthenticator authenticator;
     private final KafkaSockets.Loop kafka;
-    private final OtherNodes nodes;
     private final SetupQueue queue = new SetupQueue(this::afterPoll);
 
     public Handshakes(
@@ -86,7 +85,6 @@ public final class Handshakes {
         this.origins = origins;
         this.authenticator = shared.authenticator();
         this.kafka = kafka;
-        this.nodes = new OtherNodes(shared.nodeId(), shared.topics().metadata());
     }
 
     /** Runs a task after the event loop has next polled its sockets. It is scheduled, because Netty would run a task from {@code execute} before that poll. */
@@ -260,8 +258,8 @@ public final class Handshakes {
             FrameSocket frames = FrameSocket.takeOver(
                     socket, shared.context(), shared.limits().frameBytes(), inflate);
             frames.readFirstIn(queue);
-            List<String> others = nodes.seenFrom(socket.authority());
-            new WebSocketSession(frames, spoken == SubProtocol.BINARY, visitor, unknown, others, shared).start();
+            new WebSocketSession(frames, spoken == SubProtocol.BINARY, visitor, unknown, socket.authority(), shared)
+                    .start();
         }
     }
 

@@ -8,6 +8,7 @@ import io.tailrace.gateway.http.OriginPolicy;
 import io.vertx.core.net.HostAndPort;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,16 +29,26 @@ record OtherNodes(int nodeId, MetadataView metadata) {
      * @param dialled the address that the client used for this node; null if its request had no Host header
      */
     List<String> seenFrom(@Nullable HostAndPort dialled) {
-        Optional<Endpoint> here =
-                Optional.ofNullable(metadata.image().brokers().get(nodeId)).flatMap(OtherNodes::endpoint);
-        if (dialled == null || here.filter(it -> isAt(it, dialled)).isEmpty()) {
+        return seenFrom(dialled, any -> true);
+    }
+
+    /** Like {@link #seenFrom(HostAndPort)}, but only for some node ids. */
+    List<String> seenFrom(@Nullable HostAndPort dialled, IntPredicate ids) {
+        if (dialled == null || !isAdvertised(dialled)) {
             return List.of();
         }
         return metadata.image().brokers().values().stream()
-                .filter(node -> node.id() != nodeId && !node.fenced())
+                .filter(node -> node.id() != nodeId && !node.fenced() && ids.test(node.id()))
                 .flatMap(node -> endpoint(node).stream())
                 .map(there -> address(there, dialled))
                 .toList();
+    }
+
+    boolean isAdvertised(HostAndPort dialled) {
+        return Optional.ofNullable(metadata.image().brokers().get(nodeId))
+                .flatMap(OtherNodes::endpoint)
+                .filter(it -> isAt(it, dialled))
+                .isPresent();
     }
 
     /** Returns the ids of all nodes that are not fenced. Unlike addresses, they are also valid behind a proxy. */

@@ -75,14 +75,21 @@ final class PolledSocket implements Transport, SendQueue.Client {
             switch (request.operation()) {
                 case POLL -> onPoll(request, response);
                 case SEND -> onSend(request, response);
-                case CLOSE, ABORT -> {
-                    listener.onGoodbye(
-                            request.operation() == PolledSockets.Operation.CLOSE ? FrameSocket.NORMAL : BROKEN);
-                    abort();
+                case CLOSE -> onGoodbye(FrameSocket.NORMAL, response);
+                case MOVED -> onGoodbye(WebSocketSession.MOVED, response);
+                case ABORT -> onGoodbye(BROKEN, response);
+                case WAKE -> {
+                    answerPoll();
                     response.complete(Buffer.buffer("{}"));
                 }
             }
         });
+    }
+
+    private void onGoodbye(int status, Promise<Buffer> response) {
+        listener.onGoodbye(status);
+        abort();
+        response.complete(Buffer.buffer("{}"));
     }
 
     private void onPoll(PolledSockets.Request request, Promise<Buffer> response) {

@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
@@ -23,36 +24,47 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The long-polling connections of this node. A connection's secret begins with the id of its node, so any node can forward
  * a request there, and a load balancer needs no sticky sessions. Thread-safe.
  */
 public final class PolledSockets implements Shareable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PolledSockets.class);
     /** The longest time for which a request is held. Proxies commonly allow 30 s or more. */
     public static final long MAX_WAIT_MS = 20_000;
 
     private static final long FORWARD_TIMEOUT_MS = MAX_WAIT_MS + 5_000;
+
+    /** A stopping node waits this long for the next request of a client. */
+    private static final long QUIET_MS = 1_000;
+
     private static final Pattern SECRET = Pattern.compile("(\\d{1,10})\\.[0-9a-f-]{36}");
 
-    /** What a request does. {@code ABORT} reports that the client has dropped its poll. */
+    /** What a request does. {@code ABORT} reports that the client has dropped its poll, and {@code WAKE} ends a poll early. */
     public enum Operation {
         POLL,
         SEND,
         CLOSE,
-        ABORT
+        MOVED,
+        ABORT,
+        WAKE
     }
 
     /** @param number counts the connection's requests of this operation, from 0 */
     public record Request(String secret, Operation operation, long number, long waitMs, Buffer frames) {}
 
-    private record Forwarded(long node, Promise<Buffer> response) {}
+    private record Forwarded(long node, String secret, Operation operation, Promise<Buffer> response) {}
 
     private final VertxInternal vertx;
     private final int nodeId;
     private final MetadataView metadata;
     private final Map<String, PolledSocket> sockets = new ConcurrentHashMap<>();
     private final Set<Forwarded> forwarded = ConcurrentHashMap.newKeySet();
+    private volatile long forwardedAtMs = SteadyClock.nowMs() - QUIET_MS;
 
     private PolledSockets(LoopDependencies shared) {
         this.vertx = shared.context().owner();
@@ -60,6 +72,7 @@ public final class PolledSockets implements Shareable {
         this.metadata = shared.topics().metadata();
         vertx.eventBus().consumer(Addresses.polling(nodeId), this::receive);
         metadata.onChange(image -> forwarded.forEach(this::failIfFenced));
+        shared.moves().beforeStop(this::releasePolls);
     }
 
     /** Returns this node's instance. */
@@ -80,9 +93,7 @@ public final class PolledSockets implements Shareable {
         String secret = nodeId + "." + UUID.randomUUID();
         PolledSocket socket =
                 new PolledSocket(shared.context(), shared.limits().frameBytes(), () -> sockets.remove(secret));
-        new WebSocketSession(
-                        socket, false, visitor, unknown, new OtherNodes(nodeId, metadata).seenFrom(dialled), shared)
-                .start();
+        new WebSocketSession(socket, false, visitor, unknown, dialled, shared).start();
         sockets.put(secret, socket);
         return secret;
     }
@@ -95,7 +106,9 @@ public final class PolledSockets implements Shareable {
         if (socket != null) {
             socket.handle(request, response);
         } else if (secret.matches() && Long.parseLong(secret.group(1)) != nodeId) {
-            forward(request, new Forwarded(Long.parseLong(secret.group(1)), response));
+            forward(
+                    request,
+                    new Forwarded(Long.parseLong(secret.group(1)), request.secret, request.operation, response));
         } else {
             response.fail("the connection is unknown, or has closed");
         }
@@ -104,6 +117,7 @@ public final class PolledSockets implements Shareable {
 
     private void forward(Request request, Forwarded call) {
         forwarded.add(call);
+        forwardedAtMs = SteadyClock.nowMs();
         call.response.future().onComplete(any -> forwarded.remove(call));
         failIfFenced(call);
         if (!call.response.future().isComplete()) {
@@ -118,6 +132,17 @@ public final class PolledSockets implements Shareable {
                     .onSuccess(reply -> call.response.tryComplete(reply.body()))
                     .onFailure(call.response::tryFail);
         }
+    }
+
+    /** Ends the polls that wait at other nodes, as a stop of this one would break them. Returns true while requests still come. */
+    private boolean releasePolls() {
+        for (Forwarded call : forwarded) {
+            if (call.operation == Operation.POLL) {
+                handle(new Request(call.secret, Operation.WAKE, 0, 0, Buffer.buffer(0)))
+                        .onFailure(gone -> LOG.debug("the connection of a forwarded poll had closed already", gone));
+            }
+        }
+        return !forwarded.isEmpty() || SteadyClock.nowMs() - forwardedAtMs < QUIET_MS;
     }
 
     private void failIfFenced(Forwarded call) {

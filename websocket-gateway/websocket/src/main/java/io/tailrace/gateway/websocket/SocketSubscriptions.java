@@ -88,6 +88,10 @@ final class SocketSubscriptions {
                 .map(it -> it.getValue().describe(groups.containsKey(it.getKey()) ? "group" : "records"));
     }
 
+    boolean hasGroups() {
+        return !groups.isEmpty();
+    }
+
     boolean has(long id) {
         return hosts.containsKey(id);
     }

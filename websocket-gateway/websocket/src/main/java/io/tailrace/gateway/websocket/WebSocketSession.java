@@ -14,6 +14,7 @@ import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.MoveRequest;
 import io.tailrace.gateway.session.PublishEvent;
 import io.tailrace.gateway.session.PublishSession;
 import io.tailrace.gateway.session.PublishSessions;
@@ -23,6 +24,7 @@ import io.tailrace.gateway.wire.BinaryFrames;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
+import io.vertx.core.net.HostAndPort;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +52,9 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     /** The close code for a missing or expired login. The client reconnects with a new token. */
     private static final int UNAUTHENTICATED = 4401;
+
+    /** The close code of a client that continues at another node. */
+    static final int MOVED = 4000;
 
     private final Transport socket;
     private final boolean binary;
@@ -80,8 +85,10 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
      */
     private @Nullable List<Supplier<ClientFrame>> held;
 
-    /** The addresses of other nodes, for the welcome frame. */
-    private List<String> otherNodes;
+    /** The address that the client has dialled; null behind a proxy, where it is of no use. */
+    private final @Nullable HostAndPort dialled;
+
+    private boolean canMove;
 
     /** The session id from the client's hello; empty if the hello had none. */
     private String session = "";
@@ -110,15 +117,19 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
             boolean binary,
             Visitor visitor,
             boolean unknown,
-            List<String> otherNodes,
+            @Nullable HostAndPort dialled,
             LoopDependencies shared) {
         this.socket = socket;
         this.binary = binary;
         this.writer = socket.writer(shared.flusher(), binary, this::onDrained, () -> isTurnedAway || confirmLogin());
         this.visitor = visitor;
         this.unknown = unknown;
-        this.otherNodes = otherNodes;
         this.shared = shared;
+        this.dialled = dialled != null && otherNodes().isAdvertised(dialled) ? dialled : null;
+    }
+
+    private OtherNodes otherNodes() {
+        return new OtherNodes(shared.nodeId(), shared.topics().metadata());
     }
 
     private SocketSubscriptions subscriptions() {
@@ -218,6 +229,9 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     @Override
     public void onGoodbye(int status) {
         leavesForGood = status == FrameSocket.NORMAL || status == FrameSocket.GOING_AWAY;
+        if (status == MOVED && canMove) {
+            shared.moves().onMoved();
+        }
     }
 
     @Override
@@ -319,6 +333,11 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     }
 
     private void hear(ClientFrame.Hello hello) {
+        // This comes first, because the client's other connection may be to this node, and must keep its session.
+        if (!greeted && hello.moving().filter(it -> !shared.moves().accepts(it)).isPresent()) {
+            drain(0);
+            return;
+        }
         Optional<Future<Visitor>> bearer = hello.token()
                 .filter(token -> shared.authenticator().minds(token))
                 .map(token -> shared.authenticator().bearer(token, visitor.host()));
@@ -419,7 +438,9 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
         }
         Optional<ClientFrame.Session> named = greeted ? Optional.empty() : hello.session();
         session = named.map(ClientFrame.Session::id).orElse(session);
+        List<String> nodes = greeted ? List.of() : otherNodes().seenFrom(dialled);
         greeted = true;
+        canMove |= hello.canMove();
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, visitor, this);
         visitor = hello.name().map(visitor::named).orElse(visitor);
         Optional<PublishSessions.Entered> entered = named.flatMap(it -> shared.sessions()
@@ -434,11 +455,9 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
                 shared.limits(),
                 entered.map(PublishSessions.Entered::resumed),
                 visitor.untilMs() == Visitor.FOREVER ? Optional.empty() : Optional.of(visitor.untilMs()),
-                otherNodes,
+                nodes,
                 OtherNodes.liveIds(shared.topics().metadata()),
                 visitor.identity()));
-        // The list is no longer needed; release it, so that idle connections take little memory.
-        otherNodes = List.of();
         entered.ifPresent(it -> {
             PublishHost host = new PublishHost(it.session(), shared, visitor, this);
             publishing = host;
@@ -551,6 +570,24 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
         if (waitMs > 0 && held == null) {
             holdUntil(shared.loop().vertx().timer(waitMs), () -> {});
         }
+    }
+
+    /** A move of a group's member also interrupts the other members, so it needs a better reason than balance. */
+    @Override
+    public boolean canMove(MoveRequest.Reason reason) {
+        boolean isMember = subscriptions != null && subscriptions.hasGroups() || shares != null && shares.count() > 0;
+        return canMove && !socket.isClosed() && !(isMember && reason == MoveRequest.Reason.REBALANCE);
+    }
+
+    @Override
+    public void move(MoveRequest request) {
+        answer(new ServerFrame.Move(request, otherNodes().seenFrom(dialled, request.targets()::contains)));
+    }
+
+    @Override
+    public void dismiss(long afterMs) {
+        reportPositions();
+        drain(afterMs);
     }
 
     @Override

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// The options of a rollout's pages, their backend, and their findings.
+
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { gunzipSync } from 'node:zlib';
+import { WebSocket } from 'ws';
+import { connect } from '../../../main/web/client.js';
+
+export const OPTIONS = parseArgs({
+  options: {
+    url: { type: 'string' },
+    pages: { type: 'string', default: '60' },
+    /** The records that all pages together write in a second. */
+    rate: { type: 'string', default: '60' },
+    /** NAME:PASSWORD of the backend. Without it, pages have no tokens. */
+    login: { type: 'string' },
+    /** The release, such as 0.5.0, whose client.js every other page uses. */
+    client: { type: 'string' },
+    /** Some nodes are of a release that cannot move clients. */
+    mixed: { type: 'boolean' },
+  },
+}).values;
+
+const released = OPTIONS.client && gunzipSync(readFileSync(new URL(`../released/client-${OPTIONS.client}.js.gz`, import.meta.url)));
+const oldClient = released && (await import(`data:text/javascript;base64,${released.toString('base64')}`));
+
+export const LOGIN = OPTIONS.login ? { authorization: `Basic ${btoa(OPTIONS.login)}` } : {};
+export const problems = [];
+export const counts = {};
+
+export function count(name) {
+  counts[name] = (counts[name] ?? 0) + 1;
+}
+
+/** Counts an event that only old nodes and clients may cause. */
+export function disruption(name, detail) {
+  count(name);
+  if (!OPTIONS.mixed && !OPTIONS.client) problems.push(`${name}: ${detail}`);
+}
+
+export function inBackground(name, task) {
+  task().catch((failure) => problems.push(`${name}: ${failure.code} ${failure.message}`));
+}
+
+/** Waits until `missing` returns an empty list. */
+export async function settle(missing) {
+  for (let turn = 0; missing().length > 0 && problems.length === 0; turn++) {
+    if (turn === 1200) problems.push(...missing());
+    await sleep(100);
+  }
+}
+
+async function tokenFor(name, grants) {
+  const request = { method: 'POST', headers: { ...LOGIN, 'content-type': 'application/json' }, body: JSON.stringify({ name, grants, seconds: 3600 }) };
+  const response = await fetch(`${OPTIONS.url}/v1/tokens`, request);
+  if (!response.ok) throw Object.assign(new Error(await response.text()), { retriable: true });
+  return (await response.json()).token;
+}
+
+class BlockedSocket {
+  constructor() {
+    queueMicrotask(() => this.onclose({ code: 1006 }));
+  }
+
+  close() {}
+}
+
+class CountedSocket extends WebSocket {
+  constructor(url, protocol) {
+    super(url, protocol, { perMessageDeflate: false });
+    count('sockets');
+  }
+
+  close(code) {
+    if (code === 4000 && this.readyState === WebSocket.OPEN) count('moves');
+    super.close(code);
+  }
+}
+
+export function open(name, grants, { isOld = false, polls = false } = {}) {
+  const options = { WebSocket: polls ? BlockedSocket : CountedSocket, token: OPTIONS.login && (() => tokenFor(name, grants)) };
+  const client = (isOld ? oldClient.connect : connect)(`${OPTIONS.url}/v1/socket`, options);
+  let wasConnected = false;
+  client.onState((state) => {
+    wasConnected ||= state === 'connected';
+    if (state !== 'reconnecting' || !wasConnected) return;
+    // A poll can also break in the proxy.
+    if (polls) count('reconnects of polling pages');
+    else disruption('reconnects', name);
+  });
+  return client;
+}
