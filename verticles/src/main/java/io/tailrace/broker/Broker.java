@@ -41,7 +41,6 @@ import java.util.OptionalInt;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -132,21 +131,19 @@ public final class Broker {
 
     private static Future<Broker> start(BrokerConfig config, FoundStorage found) {
         Promise<Broker> started = Promise.promise();
-        Losses losses = new Losses();
         Optional<NodeTls> tls;
         try {
             tls = config.cluster().isClustered() ? Optional.of(tls(config.cluster())) : Optional.empty();
         } catch (IllegalStateException unusable) {
             return Future.failedFuture(unusable);
         }
-        Future<Vertx> made = tls.map(it -> VertxSettings.createClustered(config, it, losses))
+        Future<Vertx> made = tls.map(it -> VertxSettings.createClustered(config, it))
                 .orElseGet(() -> Future.succeededFuture(VertxSettings.create(config)));
         made.onFailure(started::fail).onSuccess(vertx -> ClusterPort.take(vertx, config, found, tls)
                 .compose(clusterPort -> vertx.<NodeStorage>executeBlocking(
                                 () -> NodeStorage.open(config, found, clusterPort.joined()))
                         .map(storage -> new Broker(vertx, config, clusterPort, storage)))
                 .onSuccess(broker -> {
-                    losses.tell(broker);
                     unlessBroken(broker.startComponents(), broker.broken())
                             .onSuccess(serving -> started.complete(broker))
                             .onFailure(failure -> broker.giveUp(failure).onComplete(any -> started.fail(failure)));
@@ -176,24 +173,6 @@ public final class Broker {
         return stopped.timeout(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .onFailure(stuck ->
                         LOG.error("node={} does not stop", config.node().id(), stuck));
-    }
-
-    /** Vert.x is there before the part that wants to know of losses. */
-    private static final class Losses implements IntConsumer {
-
-        private volatile @Nullable Broker broker;
-
-        void tell(Broker listener) {
-            broker = listener;
-        }
-
-        @Override
-        public void accept(int nodeId) {
-            Broker listener = broker;
-            if (listener != null) {
-                listener.core.metadata.suspect(nodeId);
-            }
-        }
     }
 
     private Future<?> startComponents() {

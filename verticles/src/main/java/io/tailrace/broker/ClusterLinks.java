@@ -2,6 +2,7 @@
 package io.tailrace.broker;
 
 import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.controller.PingLinks;
 import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.tiering.TieringSettings;
@@ -25,19 +26,14 @@ public interface ClusterLinks {
         return rules.address().open(vertx, rules.timeoutMs(), rules.spool());
     }
 
-    /** Returns the age of a node's last heartbeat in the membership service, or Long.MAX_VALUE if it is no member. */
-    default long membershipSilenceMs(int nodeId) {
-        return Long.MAX_VALUE;
-    }
+    /** Creates the thread and the connections for pings. */
+    PingLinks pingLinks(Vertx vertx);
 
     /** Returns the context on which the event bus receives from other nodes; empty for a single node. */
     Optional<Context> bus();
 
-    /**
-     * @param ended receives the id of each node whose process is known to have ended
-     * @param silent receives the id of each node that does not respond to the leader of the metadata log
-     */
-    void onTrouble(IntConsumer ended, IntConsumer silent);
+    /** @param listener receives the id of each node whose process is known to have ended */
+    void onEnded(IntConsumer listener);
 
     /**
      * Joins the metadata log, and admits other nodes from now on.

@@ -5,12 +5,14 @@ import io.tailrace.broker.backup.restore.RestoreNote;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.controller.PingLinks;
 import io.tailrace.broker.peer.ClusterFormation;
 import io.tailrace.broker.peer.ClusterFormation.Identity;
 import io.tailrace.broker.peer.DirectMembership;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
 import io.tailrace.broker.peer.PeerVerticle;
+import io.tailrace.broker.peer.PingStreams;
 import io.tailrace.broker.peer.QuorumTransport;
 import io.tailrace.broker.quorum.Lineage;
 import io.tailrace.broker.quorum.PeerTransport;
@@ -142,8 +144,14 @@ final class ClusterPort implements ClusterLinks {
     }
 
     @Override
-    public long membershipSilenceMs(int nodeId) {
-        return membership.map(it -> it.silenceMs(nodeId)).orElse(Long.MAX_VALUE);
+    public PingLinks pingLinks(Vertx vertx) {
+        return peers.isEmpty() || membership.isEmpty()
+                ? PingLinks.none(vertx)
+                : new PingStreams(
+                        vertx,
+                        peers.get(),
+                        membership.get()::addressOf,
+                        config.cluster().timeouts().maxNodeMs());
     }
 
     /** See {@link ClusterFormation#conflict}. */
@@ -153,7 +161,7 @@ final class ClusterPort implements ClusterLinks {
 
     @Override
     public MetadataLog metadataLog(MetaProperties directory) {
-        return new RatisMetadataLog(quorum(directory), transport);
+        return new RatisMetadataLog(quorum(directory).with(config.cluster().timeouts()), transport);
     }
 
     @Override
@@ -165,10 +173,9 @@ final class ClusterPort implements ClusterLinks {
     }
 
     @Override
-    public void onTrouble(IntConsumer ended, IntConsumer silent) {
+    public void onEnded(IntConsumer listener) {
         if (transport instanceof QuorumTransport it) {
-            it.onEnded(ended);
-            it.onSilent(silent);
+            it.onEnded(listener);
         }
     }
 

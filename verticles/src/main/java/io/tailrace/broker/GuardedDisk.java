@@ -176,4 +176,9 @@ final class GuardedDisk implements Disk {
     public long reservedBytes(Path directory) {
         return disk.reservedBytes(directory);
     }
+
+    @Override
+    public long transferredBytes() {
+        return disk.transferredBytes();
+    }
 }

@@ -57,9 +57,6 @@ final class NodeMetadata {
     private static final long REGISTRATION_TIMEOUT_MS = 60_000;
     private static final long QUORUM_TIMEOUT_MS = 3_000;
 
-    /** A suspected node has the time of a heartbeat, and this much more for it to arrive. */
-    private static final long LATE_MS = 1_000;
-
     private final BrokerConfig config;
     private final NodeProperties properties;
     private final ControlPlane plane;
@@ -98,12 +95,11 @@ final class NodeMetadata {
                 config.cluster().voters(),
                 new KafkaConfigPolicy(keys, config.explicit()),
                 log,
-                new FailureDetector.Sources(
-                        new DiskProbe(vertx, directories.disk(), probed), links::membershipSilenceMs),
+                new FailureDetector.Sources(new DiskProbe(vertx, directories.disk(), probed), links.pingLinks(vertx)),
                 reason -> broken.accept(new IllegalStateException(reason)));
         this.redirecting = new RedirectingControllerClient(
                 vertx, plane.client(), () -> view().isCutOff() ? detector().lostMs() : 0);
-        links.onTrouble(plane::ended, plane::suspect);
+        links.onEnded(plane::ended);
     }
 
     MetadataView view() {
@@ -248,11 +244,6 @@ final class NodeMetadata {
         logLost = true;
     }
 
-    /** Membership has lost sight of a node. From any thread. */
-    void suspect(int nodeId) {
-        plane.suspect(nodeId);
-    }
-
     /** Returns the replicas of the metadata log as its leader sees them, or as this node does if the leader is unreachable. */
     Future<QuorumState> quorum() {
         return plane.client()
@@ -283,9 +274,7 @@ final class NodeMetadata {
                         locked.directoryId(), ThreadLocalRandom.current().nextLong())),
                 new ControllerConfig.Liveness(
                         config.cluster().sessionTimeoutMs(),
-                        Math.min(
-                                config.cluster().sessionTimeoutMs(),
-                                config.cluster().heartbeatMs() + LATE_MS),
+                        config.cluster().timeouts().nodeMs(),
                         config.cluster().rebalance(),
                         config.cluster().rebalanceIntervalMs(),
                         config.cluster().replacementMs(),

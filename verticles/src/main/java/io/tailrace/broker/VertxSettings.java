@@ -23,7 +23,6 @@ import io.vertx.core.transport.Transport;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
 /** Creates the broker's Vert.x instance, either standalone or with a clustered event bus. */
@@ -58,24 +57,21 @@ final class VertxSettings {
 
     /**
      * @param tls the TLS settings for connections between nodes
-     * @param lost receives the id of each node that leaves the membership, on any thread
      */
-    static Future<Vertx> createClustered(BrokerConfig node, NodeTls tls, IntConsumer lost) {
+    static Future<Vertx> createClustered(BrokerConfig node, NodeTls tls) {
         int nodeId = node.node().id();
         ClusterConfig config = node.cluster();
         PeerAddress bound = config.listener().orElseThrow();
         PeerAddress advertised = config.advertised().orElseThrow();
-        Supplier<Config> membership = () -> HazelcastMembership.configure(
-                new MembershipConfig(
-                        nodeId,
-                        "tailrace-" + new PeerSecret(config.secret()).derivedName("membership"),
-                        bound.host(),
-                        advertised.host(),
-                        bound.membershipPort(),
-                        config.bootstrap().stream()
-                                .map(it -> it.host() + ":" + it.membershipPort())
-                                .toList()),
-                lost);
+        Supplier<Config> membership = () -> HazelcastMembership.configure(new MembershipConfig(
+                nodeId,
+                "tailrace-" + new PeerSecret(config.secret()).derivedName("membership"),
+                bound.host(),
+                advertised.host(),
+                bound.membershipPort(),
+                config.bootstrap().stream()
+                        .map(it -> it.host() + ":" + it.membershipPort())
+                        .toList()));
         VertxOptions options = options()
                 .setEventBusOptions(new EventBusOptions()
                         .setHost(bound.host())

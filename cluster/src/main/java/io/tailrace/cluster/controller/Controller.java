@@ -11,9 +11,9 @@ import io.tailrace.cluster.controller.ControllerEvent.Committed;
 import io.tailrace.cluster.controller.ControllerEvent.Ended;
 import io.tailrace.cluster.controller.ControllerEvent.LeadershipChanged;
 import io.tailrace.cluster.controller.ControllerEvent.Missed;
+import io.tailrace.cluster.controller.ControllerEvent.PausesKnown;
 import io.tailrace.cluster.controller.ControllerEvent.Restored;
 import io.tailrace.cluster.controller.ControllerEvent.Submitted;
-import io.tailrace.cluster.controller.ControllerEvent.Suspected;
 import io.tailrace.cluster.controller.ControllerEvent.Ticked;
 import io.tailrace.cluster.controller.ControllerEvent.VotersKnown;
 import io.tailrace.cluster.controller.Outbox.Answer;
@@ -48,6 +48,7 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p><b>Replies wait.</b> A reply waits in the outbox behind all earlier decisions. So does an error: "already exists" must be
  * true on disk. The reply leaves in the step that commits the last of these entries, after their image is published.
+ * Only a heartbeat that changes nothing is answered at once, so that a slow commit costs no lease.
  *
  * <p><b>Lost leadership or a failed append</b> empties the outbox and resets the draft to the committed image. Each waiting
  * request gets NOT_CONTROLLER; as in Kafka, its change may still be committed. After a failed append the controller waits for an
@@ -84,9 +85,6 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     private State state = State.FOLLOWING;
     private long term;
 
-    /** The previous leader of the metadata log, as far as this node knows. */
-    private int predecessor = NO_NODE;
-
     private LogPosition position = LogPosition.START;
     private ClusterImage committed = ClusterImage.empty("");
     private ClusterImage drafted = committed;
@@ -104,7 +102,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
                 case Submitted it -> submitted(it, nowMs, effects);
                 case Ticked it -> ticked(nowMs, effects);
                 case VotersKnown it -> decisions.voters(it.voters());
-                case Suspected it -> decisions.suspect(it.nodeId(), nowMs);
+                case PausesKnown it -> decisions.pauses(it.pausesMs());
                 case Ended it -> {
                     decisions.ended(it.nodeId(), nowMs);
                     ticked(nowMs, effects);
@@ -153,6 +151,8 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
         }
         if (reply instanceof ControllerReply.LeadersElected elected) {
             elections.add(it.requestId(), elected, drafted);
+        } else if (draft.units().isEmpty() && decisions.onlyRenews(it.request(), reply, committed)) {
+            effects.add(new Reply(it.requestId(), reply, committed.version()));
         } else {
             outbox.add(new Answer(it.requestId(), reply));
         }
@@ -175,9 +175,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             return;
         }
         boolean lead = it.leaderId() == config.nodeId();
-        if (it.leaderId() != NO_NODE && !lead) {
-            predecessor = it.leaderId();
-        }
+
         if (!lead) {
             abandon("Another node now leads the metadata log.", effects);
         } else if (it.term() > term) {
@@ -191,10 +189,6 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             term = it.term();
             discardDraft();
             decisions.begin(committed, term, nowMs);
-            if (predecessor != NO_NODE) {
-                // Shorten the previous leader's session, because it may have lost the election by hanging.
-                decisions.suspect(predecessor, nowMs);
-            }
             form(effects);
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import io.tailrace.cluster.liveness.Timeouts;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import java.util.HashMap;
 import java.util.List;
@@ -66,7 +67,13 @@ public record ControllerConfig(
 
     /** Uses Kafka's default timeouts, and skips the incarnation check. */
     public ControllerConfig(int nodeId, String clusterId, TopicDefaults topics, Map<String, FeatureLevels> features) {
-        this(nodeId, clusterId, topics, features, Optional.empty(), new Liveness(9_000, 4_000, true, 300_000));
+        this(
+                nodeId,
+                clusterId,
+                topics,
+                features,
+                Optional.empty(),
+                new Liveness(9_000, Timeouts.DEFAULT.nodeMs(), true, 300_000));
     }
 
     /** Creates settings without internal topics. */
@@ -110,8 +117,7 @@ public record ControllerConfig(
      * The timeouts for fencing nodes, and the schedule for rebalancing leaders.
      *
      * @param sessionTimeoutMs {@code broker.session.timeout.ms}: a node that is silent for so long is fenced
-     * @param suspicionMs the shorter session timeout of a node that the cluster's membership service reports as lost.
-     *     It is longer than the heartbeat interval
+     * @param nodeTimeoutMs {@code node.timeout.ms}: a node whose pings the voters miss for so long is fenced
      * @param rebalance {@code auto.leader.rebalance.enable}
      * @param rebalanceIntervalMs {@code leader.imbalance.check.interval.seconds}
      * @param replacementMs {@code node.replacement.ms}: the replicas of a node that is down for so long are moved to
@@ -120,7 +126,7 @@ public record ControllerConfig(
      */
     public record Liveness(
             long sessionTimeoutMs,
-            long suspicionMs,
+            long nodeTimeoutMs,
             boolean rebalance,
             long rebalanceIntervalMs,
             long replacementMs,
@@ -129,16 +135,16 @@ public record ControllerConfig(
         /** Creates settings with which sick nodes are demoted. */
         public Liveness(
                 long sessionTimeoutMs,
-                long suspicionMs,
+                long nodeTimeoutMs,
                 boolean rebalance,
                 long rebalanceIntervalMs,
                 long replacementMs) {
-            this(sessionTimeoutMs, suspicionMs, rebalance, rebalanceIntervalMs, replacementMs, true);
+            this(sessionTimeoutMs, nodeTimeoutMs, rebalance, rebalanceIntervalMs, replacementMs, true);
         }
 
         /** Creates settings with which the replicas of a failed node are never moved to other nodes automatically. */
-        public Liveness(long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs) {
-            this(sessionTimeoutMs, suspicionMs, rebalance, rebalanceIntervalMs, 0);
+        public Liveness(long sessionTimeoutMs, long nodeTimeoutMs, boolean rebalance, long rebalanceIntervalMs) {
+            this(sessionTimeoutMs, nodeTimeoutMs, rebalance, rebalanceIntervalMs, 0);
         }
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.cluster.controller;
 import io.tailrace.cluster.liveness.VoterReports;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.LogPosition;
+import java.util.Map;
 import java.util.Set;
 
 /** An input event of a {@link Controller}. */
@@ -33,11 +34,8 @@ public sealed interface ControllerEvent {
     /** Time has passed; sent every few hundred milliseconds. */
     record Ticked() implements ControllerEvent {}
 
-    /**
-     * The cluster's membership service (Hazelcast's failure detector) reports a node as lost. This is only a hint: the
-     * controller shortens the node's session timeout, but does not fence it yet.
-     */
-    record Suspected(int nodeId) implements ControllerEvent {}
+    /** Reports the longest recent pause of each node that has caused a false alarm. Its session is longer by that time. */
+    record PausesKnown(Map<Integer, Long> pausesMs) implements ControllerEvent {}
 
     /** A majority of the voters reports that a node's lease has ended. Repeated while that lasts. */
     record Missed(VoterReports.Missing report) implements ControllerEvent {}

@@ -45,6 +45,7 @@ import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.NodeLoad;
 import io.tailrace.cluster.metadata.Outcome;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.config.TopicConfig;
@@ -132,8 +133,20 @@ final class Decisions {
         features.begin();
     }
 
-    void suspect(int node, long nowMs) {
-        sessions.suspect(node, nowMs);
+    void pauses(Map<Integer, Long> pausesMs) {
+        sessions.pauses(pausesMs);
+    }
+
+    /**
+     * Returns true if the reply only renews the session of a node that has not been fenced since the committed image. No
+     * uncommitted decision can make it wrong.
+     */
+    boolean onlyRenews(ControllerRequest request, ControllerReply reply, ClusterImage committed) {
+        return request instanceof BrokerHeartbeat heartbeat
+                && !heartbeat.wantShutdown()
+                && reply instanceof HeartbeatTaken taken
+                && !taken.fenced()
+                && sessions.unfencedVersion(heartbeat.nodeId()) <= committed.version();
     }
 
     void ended(int node, long nowMs) {
@@ -152,6 +165,13 @@ final class Decisions {
     /** Returns false while a node runs a release without pings. Leases then rest on heartbeats alone. */
     private boolean grantsLeases(ClusterImage image) {
         return features.isNotRuledOut(NodeHealth.FEATURE, image);
+    }
+
+    /** Returns the time for which a heartbeat counts under every possible controller, or 0 if that is unknown. */
+    private long minSessionMs(ClusterImage image) {
+        ControllerRequest.FeatureUpdate level = new ControllerRequest.FeatureUpdate(
+                NodeHealth.FEATURE, NodeHealth.WHOLE_SESSIONS, ControllerRequest.Downgrade.NOT_ALLOWED);
+        return features.checkNodes(level, image).isOk() ? sessions.minTimeoutMs() : 0;
     }
 
     void voters(Set<Integer> nodes) {
@@ -239,8 +259,11 @@ final class Decisions {
                 moves.arrived(request.nodeId(), draft); // partitions may have waited to learn whether it runs
             }
             features.heard(request.nodeId(), request.features(), draft);
-            request.health().ifPresent(health -> demotions.heard(request.nodeId(), health));
-            HeartbeatTaken taken = it.withLeaseTerm(grantsLeases(draft.image()) ? term : 0);
+            request.health().ifPresent(health -> {
+                demotions.heard(request.nodeId(), health);
+                sessions.configured(request.nodeId(), health.sessionMs());
+            });
+            HeartbeatTaken taken = grantsLeases(draft.image()) ? it.withLease(term, minSessionMs(draft.image())) : it;
             if (request.load().isPresent()) {
                 return onHeartbeat(request.nodeId(), request.load().get(), taken, nowMs, draft);
             }
@@ -264,7 +287,8 @@ final class Decisions {
                 !isKnown,
                 meter.progress(),
                 slowCopies.of(node, load, draft.image(), nowMs),
-                reply.leaseTerm());
+                reply.leaseTerm(),
+                reply.sessionMs());
     }
 
     private void forget(int node) {

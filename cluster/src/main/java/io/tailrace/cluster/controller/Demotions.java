@@ -16,15 +16,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.LongStream;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * Decides which node gets a {@link Demotion}, from the health that the nodes report.
  *
  * <ul>
- *   <li>A node whose disk has been far slower than every other node's for {@link #PERIOD_MS} is demoted. Nodes that are
- *       equally overloaded are not.
+ *   <li>A node whose disk has been far slower than most others for {@link #PERIOD_MS} is demoted, unless it
+ *       moves far more bytes than they do. That load would follow its leaderships. The period doubles with each recovery
+ *       from such a demotion, until there has been none for an hour.
  *   <li>Of two active nodes that cannot reach each other, one is demoted at once: the one with more broken links, or
  *       else the higher id.
  * </ul>
@@ -32,7 +33,7 @@ import java.util.stream.Stream;
  * <p>The node's roles move only after it has seen its demotion, and so acknowledges only committed records.
  * Its leaderships move by {@link Handovers}.
  *
- * <p>One node is demoted at a time. Its demotion ends when it has been healthy for {@link #PERIOD_MS}, when it is
+ * <p>Only a minority is demoted, or one node of two. A demotion ends when the node has been healthy for {@link #PERIOD_MS}, when it is
  * fenced, or while another node waits to stop and so needs its replicas.
  */
 final class Demotions {
@@ -42,7 +43,14 @@ final class Demotions {
     /** A demoted node's latency counts this many times, so that a disk near the limit does not come and go. */
     private static final int HYSTERESIS = 2;
 
-    private static final int NO_NODE = -1;
+    private static final long MAX_SLOW_PERIOD_MS = 32 * PERIOD_MS;
+    private static final long BACKOFF_MEMORY_MS = 3_600_000;
+
+    /** Less traffic than this explains no slow disk. */
+    private static final long MIN_BUSY_BYTES_PER_SECOND = 4 << 20;
+
+    /** A busy disk moves this many times the bytes of a typical other one. */
+    private static final int BUSY_FACTOR = 2;
 
     private final boolean isEnabled;
     private final Sessions sessions;
@@ -50,12 +58,15 @@ final class Demotions {
     private final StoppingNodes stopping;
     private final Map<Integer, NodeHealth> reports = new HashMap<>();
 
-    /** The node that has been slow, or has been healthy although demoted, at each check since {@link #sinceMs}. */
-    private int candidate = NO_NODE;
+    private final Map<Integer, Long> slowSinceMs = new HashMap<>();
 
-    private long sinceMs;
+    /** The time since which each demoted node has been healthy. */
+    private final Map<Integer, Long> healthySinceMs = new HashMap<>();
 
-    /** A version of the metadata that has the current demotion. */
+    private long slowPeriodMs = PERIOD_MS;
+    private long recoveredMs;
+
+    /** A version of the metadata that has the current demotions. */
     private long demotedVersion;
 
     Demotions(boolean isEnabled, Sessions sessions, NodeMoves moves, StoppingNodes stopping) {
@@ -69,7 +80,8 @@ final class Demotions {
     void begin(ClusterImage image) {
         demotedVersion = image.version();
         reports.clear();
-        candidate = NO_NODE;
+        slowSinceMs.clear();
+        healthySinceMs.clear();
     }
 
     void heard(int node, NodeHealth health) {
@@ -82,11 +94,11 @@ final class Demotions {
         return health != null && health.unreachable().contains(to);
     }
 
-    /** Returns the demoted node, if there is one. */
-    static Optional<Integer> demoted(ClusterImage image) {
+    /** Returns the demoted nodes. */
+    static List<Integer> demoted(ClusterImage image) {
         return image.brokers().keySet().stream()
                 .filter(it -> Demotion.of(it, image).isPresent())
-                .findFirst();
+                .toList();
     }
 
     /** @param isSupported false while a node runs a release that knows no demotions */
@@ -98,28 +110,41 @@ final class Demotions {
                 .map(BrokerImage::id)
                 .toList();
         boolean isAllowed = isEnabled && isSupported && nodes.stream().noneMatch(stopping.nodes()::contains);
-        Optional<Integer> demoted = demoted(image);
-        if (demoted.isEmpty()) {
-            if (isAllowed) {
-                findSickNode(nodes, nowMs, draft);
+        List<Integer> demoted = demoted(image);
+        // The time counts while a node is fenced too. A very slow disk seems to hang now and then, and would otherwise
+        // return to the ISRs each time.
+        track(slowSinceMs, it -> isSlow(it, nodes, 1) && !isBusy(it, nodes), nowMs);
+        track(healthySinceMs, it -> demoted.contains(it) && isHealthy(it, nodes), nowMs);
+        if (nowMs - recoveredMs >= BACKOFF_MEMORY_MS) {
+            slowPeriodMs = PERIOD_MS;
+        }
+        for (int node : demoted) {
+            if (!isAllowed || !nodes.contains(node)) {
+                slowSinceMs.replace(node, nowMs - slowPeriodMs); // an earlier controller may have counted the period
+                restore(node, draft);
+            } else if (nowMs - healthySinceMs.getOrDefault(node, nowMs) >= PERIOD_MS) {
+                if (Demotion.of(node, image).orElseThrow() == Demotion.SLOW_DISK) {
+                    slowPeriodMs = Math.min(MAX_SLOW_PERIOD_MS, 2 * slowPeriodMs);
+                    recoveredMs = nowMs;
+                }
+                restore(node, draft);
+            } else if (sessions.hasApplied(node, demotedVersion)) {
+                List<Integer> cutOff = nodes.stream()
+                        .filter(it -> isUnreachable(node, it) && isUnreachable(it, node))
+                        .toList();
+                moves.demote(node, cutOff, draft); // at each check, because new topics and elections may give it roles
             }
-            return;
         }
-        int node = demoted.get();
-        boolean isHealthy = reports.containsKey(node)
-                && !isSlow(node, nodes, HYSTERESIS)
-                && nodes.stream().noneMatch(it -> isUnreachable(node, it));
-        if (!isAllowed || !nodes.contains(node) || hasLasted(isHealthy ? node : NO_NODE, nowMs)) {
-            // Count the period as elapsed, so that a node that returns with a slow disk is demoted again at once.
-            candidate = node;
-            sinceMs = nowMs - PERIOD_MS;
-            draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(Demotion.KEY))));
-        } else if (sessions.hasApplied(node, demotedVersion)) {
-            List<Integer> cutOff = nodes.stream()
-                    .filter(it -> isUnreachable(node, it) && isUnreachable(it, node))
-                    .toList();
-            moves.demote(node, cutOff, draft); // at each check, because new topics and elections may give it roles
+        if (isAllowed && demoted.size() < Math.max(1, (nodes.size() - 1) / 2)) {
+            findSickNode(nodes.stream().filter(it -> !demoted.contains(it)).toList(), nowMs, draft);
         }
+    }
+
+    /** Keeps the time since which each node has met a condition at every check. */
+    private void track(Map<Integer, Long> sinceMs, Predicate<Integer> condition, long nowMs) {
+        List<Integer> meeting = reports.keySet().stream().filter(condition).toList();
+        sinceMs.keySet().retainAll(meeting);
+        meeting.forEach(it -> sinceMs.putIfAbsent(it, nowMs));
     }
 
     private void findSickNode(List<Integer> nodes, long nowMs, Draft draft) {
@@ -127,16 +152,13 @@ final class Demotions {
                 .filter(it -> brokenLinks(it, nodes) > 0)
                 .max(Comparator.<Integer>comparingLong(it -> brokenLinks(it, nodes))
                         .thenComparing(Comparator.naturalOrder()));
-        // The time counts while a node is fenced too. A very slow disk seems to hang now and then, and would otherwise
-        // return to the ISRs each time.
-        int slow = Stream.concat(nodes.stream(), reports.keySet().stream().sorted())
-                .filter(it -> isSlow(it, nodes, 1))
-                .findFirst()
-                .orElse(NO_NODE);
         if (cutOff.isPresent()) {
             demote(cutOff.get(), Demotion.BROKEN_LINK, draft);
-        } else if (hasLasted(slow, nowMs) && nodes.contains(slow)) {
-            demote(slow, Demotion.SLOW_DISK, draft);
+        } else {
+            nodes.stream()
+                    .filter(it -> nowMs - slowSinceMs.getOrDefault(it, nowMs) >= slowPeriodMs)
+                    .findFirst()
+                    .ifPresent(it -> demote(it, Demotion.SLOW_DISK, draft));
         }
     }
 
@@ -150,27 +172,34 @@ final class Demotions {
                         .count();
     }
 
-    private boolean isSlow(int node, List<Integer> nodes, int weight) {
-        NodeHealth health = reports.get(node);
-        LongStream othersMs = nodes.stream()
-                .filter(it -> it != node)
-                .map(reports::get)
-                .filter(Objects::nonNull)
-                .mapToLong(NodeHealth::diskMs);
-        return health != null && nodes.size() >= 2 && SlowDisks.isSlow(weight * health.diskMs(), othersMs);
+    private boolean isHealthy(int node, List<Integer> nodes) {
+        return !isSlow(node, nodes, HYSTERESIS) && nodes.stream().noneMatch(it -> isUnreachable(node, it));
     }
 
-    /** Returns true if each check for {@link #PERIOD_MS} has named this node. */
-    private boolean hasLasted(int node, long nowMs) {
-        if (node != candidate) {
-            candidate = node;
-            sinceMs = nowMs;
-        }
-        return node != NO_NODE && nowMs - sinceMs >= PERIOD_MS;
+    private boolean isSlow(int node, List<Integer> nodes, int weight) {
+        NodeHealth health = reports.get(node);
+        return health != null
+                && nodes.size() >= 2
+                && SlowDisks.isSlow(
+                        weight * health.diskMs(), others(node, nodes).mapToLong(NodeHealth::diskMs));
+    }
+
+    private boolean isBusy(int node, List<Integer> nodes) {
+        NodeHealth health = reports.get(node);
+        long typical = SlowDisks.median(others(node, nodes).mapToLong(NodeHealth::diskBytesPerSecond));
+        return health != null
+                && health.diskBytesPerSecond() >= Math.max(MIN_BUSY_BYTES_PER_SECOND, BUSY_FACTOR * typical);
+    }
+
+    private Stream<NodeHealth> others(int node, List<Integer> nodes) {
+        return nodes.stream().filter(it -> it != node).map(reports::get).filter(Objects::nonNull);
+    }
+
+    private static void restore(int node, Draft draft) {
+        draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(Demotion.KEY))));
     }
 
     private void demote(int node, Demotion reason, Draft draft) {
-        candidate = NO_NODE;
         draft.emitEach(
                 List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(Demotion.KEY, reason.value()), List.of())));
         demotedVersion = draft.image().version();

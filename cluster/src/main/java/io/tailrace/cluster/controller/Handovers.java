@@ -116,7 +116,7 @@ public final class Handovers {
             return Optional.of(reassigned);
         }
         return Demotion.of(leader, image).isPresent()
-                ? Leadership.demoted(partition, leader, rules)
+                ? Leadership.demoted(partition, leader, rules, image)
                 : Leadership.preferred(partition, rules);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -169,7 +170,7 @@ final class Leadership {
     }
 
     /** Takes a demoted node out of the ISR if that can spare it, and otherwise only replaces it as the leader. */
-    static Optional<PartitionImage> demoted(PartitionImage before, int node, Rules rules) {
+    static Optional<PartitionImage> demoted(PartitionImage before, int node, Rules rules, ClusterImage image) {
         if (before.isr().contains(node) && Demotion.canSpare(before, node, rules.minInSync())) {
             return without(before, node, false, rules);
         }
@@ -179,7 +180,7 @@ final class Leadership {
         int successor = first(
                 rules.racks().sorted(before.replicas()),
                 before.isr(),
-                rules.without(node).active());
+                rules.active().and(it -> it != node && Demotion.of(it, image).isEmpty()));
         return successor == PartitionImage.NO_LEADER ? Optional.empty() : changed(before, before.withLeader(successor));
     }
 

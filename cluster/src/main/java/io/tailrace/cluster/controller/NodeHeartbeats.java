@@ -9,6 +9,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
+import io.tailrace.cluster.metadata.Demotion;
 import io.tailrace.cluster.metadata.MetadataRecord.BrokerFencingChanged;
 import io.tailrace.cluster.metadata.MetadataRecord.BrokerLeaving;
 import io.tailrace.cluster.metadata.Outcome;
@@ -97,7 +98,8 @@ final class NodeHeartbeats {
      */
     private boolean isHalfConnected(BrokerHeartbeat request, long nowMs) {
         return request.health().isPresent()
-                && (sessions.isMissed(request.nodeId(), nowMs)
+                && (request.health().get().isUnanswered()
+                        || sessions.isMissed(request.nodeId(), nowMs)
                         || demotions.isUnreachable(config.nodeId(), request.nodeId()));
     }
 
@@ -142,6 +144,7 @@ final class NodeHeartbeats {
     void unfence(BrokerImage broker, Draft draft) {
         mustFit(draft.emit(new BrokerFencingChanged(broker.id(), broker.epoch(), false)));
         moves.arrived(broker.id(), draft);
+        sessions.unfenced(broker.id(), draft.image().version());
     }
 
     /** Fences the nodes whose session has expired. At the configured interval, it also rebalances partition leaders. */
@@ -163,7 +166,6 @@ final class NodeHeartbeats {
             rebalancedMs = nowMs;
         }
         if (config.liveness().rebalance()
-                && Demotions.demoted(draft.image()).isEmpty()
                 && nowMs - rebalancedMs >= config.liveness().rebalanceIntervalMs()) {
             rebalancedMs = nowMs;
             moves.rebalance(draft);
@@ -172,6 +174,7 @@ final class NodeHeartbeats {
                 hotLeaders.balance(
                         image.brokers().values().stream()
                                 .filter(it -> it.active()
+                                        && Demotion.of(it.id(), image).isEmpty()
                                         && ScalingNodes.isStaying(it.id(), image)
                                         && !stopping.nodes().contains(it.id()))
                                 .map(BrokerImage::id)

@@ -162,7 +162,7 @@ public final class NodeMoves {
                 draft,
                 (partition, rules) -> partition.handingOver()
                         ? Optional.empty()
-                        : Leadership.demoted(partition, node, rules)
+                        : Leadership.demoted(partition, node, rules, draft.image())
                                 .flatMap(it -> Leadership.planned(partition, it, rules)));
     }
 
@@ -197,7 +197,7 @@ public final class NodeMoves {
                         partition.elr().isEmpty() ? Optional.empty() : Leadership.reconsidered(partition, rules));
     }
 
-    /** Moves leadership back to the preferred replicas that are in sync. */
+    /** Moves leadership back to the preferred replicas that are in sync and not demoted. */
     public void rebalance(Draft draft) {
         change(
                 index.notPreferred(draft.image()),
@@ -209,6 +209,8 @@ public final class NodeMoves {
                         partition.leader() == partition.replicas().get(0)
                                 ? Optional.empty()
                                 : Leadership.preferred(partition, rules)
+                                        .filter(it -> Demotion.of(it.leader(), draft.image())
+                                                .isEmpty())
                                         .flatMap(it -> Leadership.planned(partition, it, rules));
                 });
     }

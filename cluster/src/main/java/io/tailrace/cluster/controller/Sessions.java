@@ -2,7 +2,6 @@
 package io.tailrace.cluster.controller;
 
 import io.tailrace.cluster.controller.ControllerConfig.Liveness;
-import io.tailrace.cluster.liveness.LeaseGrants;
 import io.tailrace.cluster.liveness.Ping;
 import io.tailrace.cluster.metadata.BrokerImage;
 import java.util.HashMap;
@@ -16,11 +15,9 @@ import java.util.Set;
  * Tracks the heartbeats of all nodes, so that the controller can fence a node whose session expires. This state is not
  * in the metadata log, so a new controller starts a new session for every node.
  *
- * <p>A session normally expires after {@code broker.session.timeout.ms} without a heartbeat. Three signals make it
- * expire earlier. If the metadata log or the cluster's membership service cannot reach the node, it is
- * <em>suspected</em> and gets a shorter timeout until its next heartbeat. If a majority of the voters <em>misses</em>
- * it, its lease has ended, and the session expires at once. So it does if the node's host refuses connections, because
- * the process has <em>ended</em>.
+ * <p>A session normally expires after {@code broker.session.timeout.ms} without a heartbeat. It expires at once if
+ * a majority of the voters <em>misses</em> the node, because its lease has ended. So it does if the node's host refuses
+ * connections, because the process has <em>ended</em>. Nothing else may shorten a session, because leases rest on it.
  *
  * <p>A long pause of the controller itself (garbage collection, a suspended machine) renews all sessions, because
  * heartbeats may be waiting unread.
@@ -34,26 +31,16 @@ public final class Sessions {
         }
     }
 
-    /**
-     * The time within which a node must send its first heartbeat to a new controller, if the failure detector has
-     * reported that node as lost. Healthy nodes send it at once, or within a second in earlier releases.
-     */
-    private static final long FIRST_HEARTBEAT_TIMEOUT_MS = LeaseGrants.MAX_LEASE_MS;
-
-    /**
-     * The minimum time between the failure detector's report of a lost node and the expiry of its session. A heartbeat
-     * of that node may be queued just behind the report.
-     */
-    private static final long SUSPICION_GRACE_MS = 500;
-
     private final Liveness liveness;
     private final Map<Integer, Session> sessions = new HashMap<>();
 
-    /**
-     * The time at which each node was last reported as lost or unreachable. It is also recorded while this node is not
-     * the controller, because the report of the old controller's death may arrive before the election.
-     */
-    private final Map<Integer, Long> suspectedMs = new HashMap<>();
+    /** The session timeout in the settings of each node. */
+    private final Map<Integer, Long> configuredMs = new HashMap<>();
+
+    /** The version of the metadata at which this controller last unfenced each node. */
+    private final Map<Integer, Long> unfencedVersions = new HashMap<>();
+
+    private Map<Integer, Long> pausesMs = Map.of();
 
     /** The nodes whose host has refused connections, and that have sent no heartbeat since. */
     private final Set<Integer> ended = new HashSet<>();
@@ -83,17 +70,13 @@ public final class Sessions {
     void begin(Iterable<BrokerImage> brokers, long nowMs) {
         sessions.clear();
         checkedMs = nowMs;
-        Map<Integer, Long> suspected = Map.copyOf(suspectedMs);
+        configuredMs.clear();
+        unfencedVersions.clear();
         ended.clear();
         firewalled.clear();
         brokers.forEach(broker -> heard(broker.id(), -1, nowMs));
         unheard.clear();
         unheard.addAll(sessions.keySet());
-        suspected.forEach((node, whenMs) -> {
-            if (nowMs - whenMs < liveness.sessionTimeoutMs()) {
-                suspect(node, nowMs);
-            }
-        });
     }
 
     /**
@@ -105,7 +88,6 @@ public final class Sessions {
         Session before = sessions.get(node);
         unheard.remove(node);
         expired.remove(node);
-        suspectedMs.remove(node);
         if (ended.remove(node)) {
             firewalled.add(node);
         }
@@ -113,7 +95,7 @@ public final class Sessions {
                 node,
                 new Session(
                         nowMs,
-                        nowMs + liveness.sessionTimeoutMs(),
+                        nowMs + timeoutMs(node),
                         imageVersion,
                         before == null ? OptionalLong.empty() : before.leavingVersion()));
     }
@@ -150,17 +132,36 @@ public final class Sessions {
     }
 
     void forget(int node) {
+        configuredMs.remove(node);
+        unfencedVersions.remove(node);
         expired.remove(node);
         missedMs.remove(node);
         sessions.remove(node);
     }
 
-    void suspect(int node, long nowMs) {
-        suspectedMs.put(node, nowMs);
-        long silenceMs =
-                wasHeard(node) ? liveness.suspicionMs() : Math.min(FIRST_HEARTBEAT_TIMEOUT_MS, liveness.suspicionMs());
-        long graceMs = Math.min(SUSPICION_GRACE_MS, liveness.suspicionMs() / 4);
-        sessions.computeIfPresent(node, (id, it) -> it.until(Math.max(it.heardMs() + silenceMs, nowMs + graceMs)));
+    private long timeoutMs(int node) {
+        return liveness.sessionTimeoutMs() + pausesMs.getOrDefault(node, 0L);
+    }
+
+    void pauses(Map<Integer, Long> longestMs) {
+        pausesMs = longestMs;
+    }
+
+    void configured(int node, long timeoutMs) {
+        configuredMs.put(node, timeoutMs);
+    }
+
+    /** Returns the shortest session timeout of any node. They differ while an operator changes the setting. */
+    long minTimeoutMs() {
+        return configuredMs.values().stream().reduce(liveness.sessionTimeoutMs(), Math::min);
+    }
+
+    void unfenced(int node, long version) {
+        unfencedVersions.put(node, version);
+    }
+
+    long unfencedVersion(int node) {
+        return unfencedVersions.getOrDefault(node, 0L);
     }
 
     /**
@@ -172,7 +173,6 @@ public final class Sessions {
         if (firewalled.contains(node)) {
             return;
         }
-        suspectedMs.put(node, nowMs);
         ended.add(node);
         sessions.computeIfPresent(node, (id, it) -> it.until(nowMs));
     }
@@ -224,8 +224,8 @@ public final class Sessions {
         long pausedMs = nowMs - checkedMs;
         checkedMs = nowMs;
         if (pausedMs > liveness.sessionTimeoutMs() / 2) {
-            sessions.replaceAll((id, it) ->
-                    new Session(nowMs, nowMs + liveness.sessionTimeoutMs(), it.imageVersion(), it.leavingVersion()));
+            sessions.replaceAll(
+                    (id, it) -> new Session(nowMs, nowMs + timeoutMs(id), it.imageVersion(), it.leavingVersion()));
         }
         return sessions.entrySet().stream()
                 .filter(it -> it.getValue().deadlineMs() <= nowMs)

@@ -15,17 +15,23 @@ public final class DiskLatency {
     /** A disk that responds within this time lets its node work. */
     public static final long HEALTHY_MS = 1_000;
 
-    /** A disk hangs if a probe takes this long. */
-    private static final long HUNG_MS = 4_000;
-
     private static final long PROBE_INTERVAL_MS = 1_000 - Ping.INTERVAL_MS / 2;
     private static final int SAMPLES = 5;
 
     private final long[] samples = new long[SAMPLES];
+    private final long hungMs;
     private int newest;
     private long startedMs = Long.MIN_VALUE / 2;
     private boolean isProbing;
     private boolean isWithdrawn;
+    private long checkedMs;
+
+    /** The time for which only this disk was unhealthy. It shrinks again while others are unhealthy too. */
+    private long aloneMs;
+
+    public DiskLatency(Timeouts timeouts) {
+        hungMs = timeouts.diskMs();
+    }
 
     /** Returns true if the next probe is due. The caller must then run it, and call {@link #probed}. */
     public boolean startProbe(long nowMs) {
@@ -62,15 +68,17 @@ public final class DiskLatency {
 
     /**
      * Returns true if the node should give up all its roles. It does so when a disk hangs, and returns when the disk is
-     * healthy again.
+     * healthy again. A stall that other disks share does not count, so the last disk to recover from it gets the whole timeout.
      *
-     * @param canBeReplaced returns true if a majority of the voters has healthy disks. If all disks are overloaded, a
-     *     failover would not help
+     * @param canBeReplaced returns true if other nodes with healthy disks can take over
      */
     public boolean shouldWithdraw(BooleanSupplier canBeReplaced, long nowMs) {
-        boolean stillHangs = isWithdrawn && runningMs(nowMs) >= HUNG_MS;
-        isWithdrawn = stillHangs
-                || (currentMs(nowMs) >= (isWithdrawn ? HEALTHY_MS : HUNG_MS) && canBeReplaced.getAsBoolean());
+        long unhealthyMs = currentMs(nowMs) - HEALTHY_MS;
+        long elapsedMs = nowMs - checkedMs;
+        checkedMs = nowMs;
+        boolean isAlone = unhealthyMs >= 0 && canBeReplaced.getAsBoolean();
+        aloneMs = Math.clamp(aloneMs + (isAlone ? elapsedMs : -elapsedMs), 0, Math.max(0, unhealthyMs));
+        isWithdrawn = isWithdrawn ? isAlone || runningMs(nowMs) >= hungMs : aloneMs >= hungMs - HEALTHY_MS;
         return isWithdrawn;
     }
 }

@@ -18,8 +18,14 @@ import java.util.Map;
  * </ul>
  *
  * <p>A voter whose grant has expired may have reported this node. Its next grant therefore counts only after a new
- * heartbeat. That heartbeat either cancels the report, or is answered with the metadata in which this node is fenced. A
- * grant does not count either if the voter is in a later term than the controller, which has then been replaced.
+ * heartbeat. That heartbeat either cancels the report, or is answered with the metadata in which this node is fenced.
+ *
+ * <p>A controller may accept heartbeats after it has been replaced. So a heartbeat counts only when a majority of the
+ * voters has since <em>confirmed</em> it, by responding in no later term. Every later controller then begins this node's
+ * session after that heartbeat, and the lease can outlast an election.
+ *
+ * <p>A controller before 0.6.0 may end a session early. While the cluster has such a node, the lease is <em>short</em>: a
+ * heartbeat counts for little more than its interval, and a grant only if it confirms the heartbeat.
  *
  * <p>Every duration runs from the sending of a request, by the steady clock, so a delay can only shorten the lease.
  */
@@ -28,33 +34,41 @@ public final class LeaseHolder {
     /** The expiry of a lease that is not held. */
     public static final long NEVER = Long.MIN_VALUE / 2;
 
+    /** A new controller before 0.6.0 may fence a node that it has never heard after this time. */
+    static final long MAX_SHORT_GRANT_MS = 2_000;
+
     /**
      * A heartbeat that the controller has accepted.
      *
-     * @param term the controller's term; 0 in a cluster with nodes of an earlier release, where the heartbeat alone
+     * @param term the controller's term; 0 in a cluster with nodes before 0.5.0, where the heartbeat alone
      *     gives the lease
+     * @param sessionMs no controller ends a session sooner after a heartbeat; 0 for a short lease
      */
-    public record Accepted(long sentMs, long term) {}
+    public record Accepted(long sentMs, long term, long sessionMs) {}
 
     private static final class Voter {
         /** The end of the voter's last grant, whether or not that counts. */
         long grantedUntilMs = NEVER;
         /** The time since which the voter's grants have followed each other without a gap. */
         long unbrokenSinceMs;
-        /** The end of the last grant that counts. */
-        long validUntilMs = NEVER;
+        /** The voter's grants count until this time, which follows from the last heartbeat that it has confirmed. */
+        long confirmedUntilMs = NEVER;
 
         long term;
+
+        long validUntilMs() {
+            return Math.min(grantedUntilMs, confirmedUntilMs);
+        }
     }
 
-    private final long heartbeatValidMs;
+    private final long shortSessionMs;
     private final Map<Integer, Voter> voters = new HashMap<>();
-    private Accepted heartbeat = new Accepted(NEVER, 0);
+    private Accepted heartbeat = new Accepted(NEVER, 0, 0);
     private long withdrawnMs = NEVER;
 
-    /** @param heartbeatValidMs the shortest time after a heartbeat at which the controller may end the session */
-    public LeaseHolder(long heartbeatValidMs) {
-        this.heartbeatValidMs = heartbeatValidMs;
+    /** @param shortSessionMs the time for which a heartbeat counts towards a short lease */
+    public LeaseHolder(long shortSessionMs) {
+        this.shortSessionMs = shortSessionMs;
     }
 
     /** Returns the last accepted heartbeat. */
@@ -82,20 +96,29 @@ public final class LeaseHolder {
         boolean followsGap = nowMs > voter.grantedUntilMs;
         if (followsGap) {
             voter.unbrokenSinceMs = nowMs;
+            voter.confirmedUntilMs = voter.validUntilMs();
         }
         voter.grantedUntilMs = Math.max(voter.grantedUntilMs, sentMs + reply.leaseMs());
         voter.term = reply.term();
         if (supports(voter, before)) {
-            voter.validUntilMs = Math.max(voter.validUntilMs, sentMs + reply.leaseMs());
+            voter.confirmedUntilMs = before.sessionMs() > 0
+                    ? before.sentMs() + before.sessionMs() * 95 / 100 // clocks run at different rates
+                    : sentMs + Math.min(MAX_SHORT_GRANT_MS, reply.leaseMs());
         }
         return followsGap;
+    }
+
+    /** Returns the rest of a voter's grants. */
+    public long heldMs(int node, long nowMs) {
+        Voter voter = voters.get(node);
+        return voter == null ? 0 : Math.max(0, voter.grantedUntilMs - nowMs);
     }
 
     private static boolean supports(Voter voter, Accepted accepted) {
         return accepted.sentMs() >= voter.unbrokenSinceMs && accepted.term() >= voter.term;
     }
 
-    /** Returns true if a voter responds, but its grants do not count until the controller has accepted a heartbeat. */
+    /** Returns true if a voter responds, but cannot confirm the last heartbeat. */
     public boolean needsHeartbeat(long nowMs) {
         return heartbeat.term() > 0
                 && voters.values().stream().anyMatch(it -> nowMs < it.grantedUntilMs && !supports(it, heartbeat));
@@ -105,7 +128,7 @@ public final class LeaseHolder {
     public boolean isGrantedByAll(List<Integer> voterIds, long nowMs) {
         for (int id : voterIds) {
             Voter voter = voters.get(id);
-            if (voter == null || nowMs >= voter.validUntilMs || !supports(voter, heartbeat)) {
+            if (voter == null || nowMs >= voter.validUntilMs() || !supports(voter, heartbeat)) {
                 return false;
             }
         }
@@ -115,20 +138,20 @@ public final class LeaseHolder {
     /** Gives up the lease. Responses to earlier requests cannot restore it. */
     public void withdraw(long nowMs) {
         withdrawnMs = nowMs;
-        heartbeat = new Accepted(NEVER, heartbeat.term());
+        heartbeat = new Accepted(NEVER, heartbeat.term(), 0);
         voters.clear();
     }
 
     /** Returns the time at which the lease ends. */
     public long expiresMs(List<Integer> voterIds) {
-        long sessionMs = heartbeat.sentMs() + heartbeatValidMs;
+        long sessionMs = heartbeat.sentMs() + (heartbeat.sessionMs() > 0 ? heartbeat.sessionMs() : shortSessionMs);
         if (heartbeat.term() == 0) {
             return sessionMs;
         }
         long[] ends = new long[voterIds.size()];
         for (int i = 0; i < ends.length; i++) {
             Voter voter = voters.get(voterIds.get(i));
-            ends[i] = voter == null ? NEVER : voter.validUntilMs;
+            ends[i] = voter == null ? NEVER : voter.validUntilMs();
         }
         Arrays.sort(ends);
         return ends.length == 0 ? NEVER : Math.min(sessionMs, ends[(ends.length - 1) / 2]);

@@ -9,12 +9,37 @@ import java.util.Map;
  *
  * @param brokerEpoch the sender's broker epoch, or -1 before its registration
  * @param withdraws true if the sender has given up its lease, and wants to be replaced at once
- * @param followsSkip true if the sender has left the receiver out of its previous round, as its {@link PingSchedule} allows
+ * @param followsSkip true if the sender has left the receiver out of its previous round, as its {@link PingSchedule} allows.
+ *     Only voters before 0.6.0 use it
+ * @param version {@link #VERSION}, or 0 before 0.6.0
+ * @param heldMs the rest of the receiver's earlier grants, which it forgets when it restarts
+ * @param diskMs the sender's current disk latency
+ * @param overdue the nodes whose response the sender is missing
  */
-public record Ping(int nodeId, long brokerEpoch, boolean withdraws, boolean followsSkip) {
+public record Ping(
+        int nodeId,
+        long brokerEpoch,
+        boolean withdraws,
+        boolean followsSkip,
+        int version,
+        long heldMs,
+        long diskMs,
+        List<Integer> overdue) {
+
+    /** A node of this version accepts grants of any length, and pings on a connection of their own. */
+    public static final int VERSION = 1;
 
     /** The interval between two rounds of pings. */
     public static final long INTERVAL_MS = 250;
+
+    public Ping {
+        overdue = List.copyOf(overdue);
+    }
+
+    /** Creates a ping as nodes before 0.6.0 send it. */
+    public Ping(int nodeId, long brokerEpoch, boolean withdraws, boolean followsSkip) {
+        this(nodeId, brokerEpoch, withdraws, followsSkip, 0, 0, 0, List.of());
+    }
 
     /**
      * The response to a ping.
@@ -25,12 +50,30 @@ public record Ping(int nodeId, long brokerEpoch, boolean withdraws, boolean foll
      * @param leaseMs the responder does not report the sender for this long
      * @param missing the broker epoch of each node whose lease from the responder has ended, by node id
      * @param diskMs the responder's current disk latency
+     * @param version {@link #VERSION}, or 0 before 0.6.0
+     * @param stalled the nodes whose disks do not respond in time
+     * @param waiting the nodes that are missing a response from the sender
      */
-    public record Reply(long term, List<Integer> voters, long leaseMs, Map<Integer, Long> missing, long diskMs) {
+    public record Reply(
+            long term,
+            List<Integer> voters,
+            long leaseMs,
+            Map<Integer, Long> missing,
+            long diskMs,
+            int version,
+            List<Integer> stalled,
+            List<Integer> waiting) {
 
         public Reply {
             voters = List.copyOf(voters);
             missing = Map.copyOf(missing);
+            stalled = List.copyOf(stalled);
+            waiting = List.copyOf(waiting);
+        }
+
+        /** Creates a response as nodes before 0.6.0 send it. */
+        public Reply(long term, List<Integer> voters, long leaseMs, Map<Integer, Long> missing, long diskMs) {
+            this(term, voters, leaseMs, missing, diskMs, 0, List.of(), List.of());
         }
     }
 }

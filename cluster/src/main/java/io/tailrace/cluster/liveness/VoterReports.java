@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.liveness;
 
+import io.tailrace.cluster.metadata.ClusterImage;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The latest response of each voter to this node's pings, and the facts on which a majority of them agrees. */
@@ -49,6 +52,20 @@ public final class VoterReports {
                         .filter(it -> it.reply.diskMs() < maxDiskMs)
                         .count()
                 > voters.size() / 2;
+    }
+
+    /**
+     * Returns true if a partition has several in-sync replicas, and the disks of all stall together with this node's. If
+     * they withdrew, the partition would only lose its leader.
+     */
+    public boolean sharesStall(int node, ClusterImage image, List<Integer> voters, long nowMs) {
+        Set<Integer> stalled = new HashSet<>(Set.of(node));
+        current(voters, nowMs).forEach(it -> stalled.addAll(it.reply.stalled()));
+        return stalled.size() > 1
+                && image.topics().values().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .anyMatch(
+                                it -> it.isr().size() > 1 && it.isr().contains(node) && stalled.containsAll(it.isr()));
     }
 
     private Stream<Report> current(List<Integer> voters, long nowMs) {

@@ -93,6 +93,7 @@ public sealed interface ControllerReply {
      * @param slowCopies the partitions that are being moved to this node, and that it copies more slowly than producers
      *     write
      * @param leaseTerm the controller's term; 0 if the cluster has a node of a release that grants no leases
+     * @param sessionMs the shortest session that any node would apply as the controller; 0 beside a node before 0.6.0
      */
     record HeartbeatTaken(
             Outcome outcome,
@@ -102,16 +103,18 @@ public sealed interface ControllerReply {
             boolean wantsLoad,
             Optional<MoveProgress> moves,
             List<TopicPartition> slowCopies,
-            long leaseTerm)
+            long leaseTerm,
+            long sessionMs)
             implements ControllerReply {
 
         /** Creates a reply that neither asks for a full disk usage report nor reports the progress of replica moves. */
         public HeartbeatTaken(Outcome outcome, boolean caughtUp, boolean fenced, boolean shouldShutDown) {
-            this(outcome, caughtUp, fenced, shouldShutDown, false, Optional.empty(), List.of(), 0);
+            this(outcome, caughtUp, fenced, shouldShutDown, false, Optional.empty(), List.of(), 0, 0);
         }
 
-        public HeartbeatTaken withLeaseTerm(long term) {
-            return new HeartbeatTaken(outcome, caughtUp, fenced, shouldShutDown, wantsLoad, moves, slowCopies, term);
+        public HeartbeatTaken withLease(long term, long minSessionMs) {
+            return new HeartbeatTaken(
+                    outcome, caughtUp, fenced, shouldShutDown, wantsLoad, moves, slowCopies, term, minSessionMs);
         }
     }
 

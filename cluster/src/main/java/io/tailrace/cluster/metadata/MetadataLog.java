@@ -42,6 +42,12 @@ public interface MetadataLog extends AutoCloseable {
      */
     void replaceLeader(int nodeId);
 
+    /**
+     * Reports that a voter has just responded to a ping in this node's term. A leader then keeps its role while that voter
+     * waits for its disk. Thread-safe and non-blocking.
+     */
+    default void voterResponds(int nodeId) {}
+
     /** Returns this node's current term. Cheaper than {@link #describe}. */
     default long term() {
         return describe().term();

@@ -39,6 +39,9 @@ public interface MetadataView {
         return () -> true;
     }
 
+    /** Reports that a node has not responded to a request, so that this node tests the link to it. */
+    default void requestFailed(int nodeId) {}
+
     /** Returns the progress of replica moves that the controller reported last, or empty if no replica has to move. */
     default Optional<MoveProgress> moves() {
         return Optional.empty();

@@ -8,13 +8,25 @@ import java.util.List;
  *
  * @param diskMs the typical time of a small, synced write on its slowest disk
  * @param unreachable the nodes that do not respond to its pings
+ * @param diskBytesPerSecond the recent reads and writes of its process; 0 if unknown
+ * @param sessionMs its session timeout, which applies if it becomes the controller; 0 before 0.6.0
+ * @param isUnanswered true if its heartbeats have had no response for a session
  */
-public record NodeHealth(long diskMs, List<Integer> unreachable) {
+public record NodeHealth(
+        long diskMs, List<Integer> unreachable, long diskBytesPerSecond, long sessionMs, boolean isUnanswered) {
 
     /** The feature that a node reports if it sends and answers pings. Its level is never raised. */
     public static final String FEATURE = "node.health";
 
+    /** The level that a node reports if, as the controller, it never shortens the session of a running node on its own. */
+    public static final short WHOLE_SESSIONS = 2;
+
     public NodeHealth {
         unreachable = List.copyOf(unreachable);
+    }
+
+    /** Creates a report as nodes before 0.6.0 send it. */
+    public NodeHealth(long diskMs, List<Integer> unreachable) {
+        this(diskMs, unreachable, 0, 0, false);
     }
 }

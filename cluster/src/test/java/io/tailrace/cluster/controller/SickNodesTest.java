@@ -24,9 +24,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The controller's decisions about nodes that are silent, slow or half connected. Node 1 is the controller. */
 class SickNodesTest {
 
-    private static final NodeHealth HEALTHY = new NodeHealth(2, List.of());
+    private static final NodeHealth HEALTHY = new NodeHealth(2, List.of(), 0, 6_000, false);
     private static final NodeHealth SLOW = new NodeHealth(400, List.of());
-    private static final Map<String, Short> CURRENT_RELEASE = Map.of(NodeHealth.FEATURE, (short) 1);
+    private static final Map<String, Short> CURRENT_RELEASE = Map.of(NodeHealth.FEATURE, NodeHealth.WHOLE_SESSIONS);
 
     /** Covers {@link Demotions#PERIOD_MS}, with some checks to spare. */
     private static final long A_WHILE_MS = 2 * Demotions.PERIOD_MS;
@@ -209,6 +209,95 @@ class SickNodesTest {
         assertThat(demotion(3)).isEmpty();
     }
 
+    @Test
+    void promisesTheShortestSessionOfAllNodesAndNoneBesideOneThatShortensSessions() {
+        assertThat(beat(3).sessionMs()).isEqualTo(6_000);
+
+        health.put(2, new NodeHealth(2, List.of(), 0, 4_000, false));
+        beat(2);
+        assertThat(beat(3).sessionMs()).isEqualTo(4_000);
+
+        harness.ask(heartbeat(2, Map.of(NodeHealth.FEATURE, (short) 1)));
+        assertThat(beat(3).sessionMs()).isZero();
+    }
+
+    @Test
+    void answersAHeartbeatDuringACommitUnlessThatFencesTheNode() {
+        harness.step(new ControllerEvent.Ended(3));
+
+        long healthy = harness.submit(heartbeat(2, CURRENT_RELEASE));
+        long unfencing = harness.submit(heartbeat(3, CURRENT_RELEASE));
+        long next = harness.submit(heartbeat(3, CURRENT_RELEASE));
+
+        assertThat(harness.replies).containsKey(healthy).doesNotContainKeys(unfencing, next);
+        harness.commitAll();
+        assertThat(harness.replies).containsKeys(unfencing, next);
+    }
+
+    @Test
+    void keepsANodeFencedThatGetsNoResponses() {
+        miss(3, harness.nowMs + 1, 1);
+        health.put(3, new NodeHealth(2, List.of(), 0, 6_000, true));
+
+        pass(A_WHILE_MS);
+
+        assertThat(harness.broker(3).fenced()).isTrue();
+    }
+
+    @Test
+    void demotesTwoSlowNodesOfFiveAndPassesNoLeadershipBetweenThem() {
+        harness.withNodes("a", "a", "a", "a").place(1, 4, 5);
+        health.putAll(Map.of(4, SLOW, 5, SLOW));
+        pass(A_WHILE_MS);
+        assertThat(Demotions.demoted(harness.published())).containsExactlyInAnyOrder(4, 5);
+        int epoch = harness.partition().leaderEpoch();
+
+        health.putAll(Map.of(2, new NodeHealth(2, List.of(3)), 3, new NodeHealth(2, List.of(2))));
+        pass(A_WHILE_MS);
+
+        assertThat(Demotions.demoted(harness.published())).containsExactlyInAnyOrder(4, 5);
+        assertThat(harness.partition().leaderEpoch()).isEqualTo(epoch);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, false", "80, true"})
+    void sparesASlowDiskThatMovesFarMoreBytesThanTheOthers(long othersMegabytes, boolean isDemoted) {
+        NodeHealth other = new NodeHealth(2, List.of(), othersMegabytes << 20, 6_000, false);
+        health.putAll(Map.of(1, other, 2, other, 3, new NodeHealth(400, List.of(), 100 << 20, 6_000, false)));
+
+        pass(A_WHILE_MS);
+
+        assertThat(demotion(3).isPresent()).isEqualTo(isDemoted);
+    }
+
+    @Test
+    void waitsLongerIfTheSlownessMovesOnToAnotherNode() {
+        health.put(3, SLOW);
+        pass(A_WHILE_MS);
+        health.clear();
+        health.put(2, SLOW);
+
+        pass(2 * Demotions.PERIOD_MS);
+        assertThat(Demotions.demoted(harness.published())).isEmpty();
+        pass(2_000);
+        assertThat(demotion(2)).isPresent();
+    }
+
+    @Test
+    void balancesTheOtherLeadersDuringADemotion() {
+        harness.place(1, 2, 1);
+        health.put(3, SLOW);
+        pass(A_WHILE_MS);
+        miss(2, harness.nowMs + 1, 1);
+        pass(2_000);
+        harness.alter(1, harness.inSync(new Integer[] {1, 2}));
+
+        pass(A_WHILE_MS);
+
+        assertThat(demotion(3)).isPresent();
+        assertThat(harness.partition().leader()).isEqualTo(2);
+    }
+
     private Optional<Demotion> demotion(int node) {
         return Demotion.of(node, harness.published());
     }
@@ -222,7 +311,7 @@ class SickNodesTest {
     private void pass(long durationMs) {
         for (long endMs = harness.nowMs + durationMs; harness.nowMs < endMs; ) {
             harness.nowMs += 2_000;
-            List.of(1, 2, 3).forEach(this::beat);
+            harness.published().brokers().keySet().forEach(this::beat);
             tick();
         }
     }
@@ -233,14 +322,18 @@ class SickNodesTest {
     }
 
     private HeartbeatTaken beat(int node) {
-        return (HeartbeatTaken) harness.ask(new BrokerHeartbeat(
+        return (HeartbeatTaken) harness.ask(heartbeat(node, CURRENT_RELEASE));
+    }
+
+    private BrokerHeartbeat heartbeat(int node, Map<String, Short> features) {
+        return new BrokerHeartbeat(
                 node,
                 harness.broker(node).epoch(),
                 harness.published().version(),
                 withdrawn.contains(node),
                 false,
-                CURRENT_RELEASE,
+                features,
                 Optional.empty(),
-                Optional.of(health.getOrDefault(node, HEALTHY))));
+                Optional.of(health.getOrDefault(node, HEALTHY)));
     }
 }

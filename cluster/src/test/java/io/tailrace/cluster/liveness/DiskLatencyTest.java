@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class DiskLatencyTest {
 
-    private final DiskLatency latency = new DiskLatency();
+    private final DiskLatency latency = new DiskLatency(Timeouts.DEFAULT);
 
     @Test
     void withdrawsWhileAProbeHangsAndReturnsAfterAQuickOne() {
@@ -39,5 +39,16 @@ class DiskLatencyTest {
 
         assertThat(latency.currentMs(500)).isEqualTo(500);
         assertThat(latency.typicalMs()).isZero();
+    }
+
+    @Test
+    void countsASharedStallOnlyFromWhenTheOtherDisksHaveRecovered() {
+        latency.startProbe(0);
+        for (long nowMs = 0; nowMs < 12_000; nowMs += Ping.INTERVAL_MS) {
+            boolean areOthersHealthy = nowMs < 2_000 || nowMs > 9_000;
+            assertThat(latency.shouldWithdraw(() -> areOthersHealthy, nowMs)).isFalse();
+        }
+
+        assertThat(latency.shouldWithdraw(() -> true, 12_000)).isTrue();
     }
 }

@@ -19,7 +19,7 @@ class LeaseHolderTest {
     @BeforeEach
     void acquire() {
         ping(0, TERM, 1, 2, 3);
-        holder.accepted(new Accepted(10, TERM));
+        holder.accepted(new Accepted(10, TERM, 0));
         ping(100, TERM, 1, 2, 3);
     }
 
@@ -56,12 +56,12 @@ class LeaseHolderTest {
     @Test
     void needsANewHeartbeatAfterAGap() {
         ping(1_500, TERM, 1, 2, 3);
-        holder.accepted(new Accepted(1_400, TERM));
+        holder.accepted(new Accepted(1_400, TERM, 0));
         ping(1_600, TERM, 1, 2, 3);
         assertThat(holder.expiresMs(VOTERS)).isEqualTo(1_000);
         assertThat(holder.needsHeartbeat(1_600)).isTrue();
 
-        holder.accepted(new Accepted(1_650, TERM));
+        holder.accepted(new Accepted(1_650, TERM, 0));
         ping(1_700, TERM, 1, 2, 3);
         assertThat(holder.expiresMs(VOTERS)).isEqualTo(2_600);
         assertThat(holder.needsHeartbeat(1_700)).isFalse();
@@ -69,7 +69,7 @@ class LeaseHolderTest {
 
     @Test
     void isNotRenewedByAControllerThatWasReplaced() {
-        holder.accepted(new Accepted(200, TERM));
+        holder.accepted(new Accepted(200, TERM, 0));
         ping(300, TERM, 1);
         ping(300, TERM + 1, 2, 3);
 
@@ -79,7 +79,7 @@ class LeaseHolderTest {
     @Test
     void isNotRestoredByResponsesToRequestsFromBeforeItsWithdrawal() {
         holder.withdraw(400);
-        holder.accepted(new Accepted(300, TERM));
+        holder.accepted(new Accepted(300, TERM, 0));
         ping(350, TERM, 1, 2, 3);
 
         assertThat(holder.expiresMs(VOTERS)).isNegative();
@@ -87,9 +87,39 @@ class LeaseHolderTest {
 
     @Test
     void restsOnHeartbeatsAloneBesideAnEarlierRelease() {
-        holder.accepted(new Accepted(5_000, 0));
+        holder.accepted(new Accepted(5_000, 0, 0));
 
         assertThat(holder.expiresMs(VOTERS)).isEqualTo(8_000);
+    }
+
+    @Test
+    void outlastsAnElectionUntilTheSessionOfTheLastConfirmedHeartbeatEnds() {
+        holder.accepted(new Accepted(200, TERM, 6_000));
+        ping(300, TERM, 1, 2, 3);
+        for (long nowMs = 500; nowMs < 9_000; nowMs += 500) {
+            holder.accepted(new Accepted(nowMs, TERM, 6_000)); // by node 1, which has not noticed the election
+            ping(nowMs, TERM, 1);
+            ping(nowMs, TERM + 1, 2, 3);
+            assertThat(holder.expiresMs(VOTERS)).isEqualTo(Math.min(nowMs + 900, 5_900));
+        }
+    }
+
+    @Test
+    void aWholeSessionDoesNotBridgeAGapBetweenGrants() {
+        holder.accepted(new Accepted(200, TERM, 6_000));
+        ping(300, TERM, 1, 2, 3);
+        ping(1_500, TERM, 1, 2, 3);
+        ping(1_750, TERM, 1, 2, 3);
+
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(1_200);
+    }
+
+    @Test
+    void aShortLeaseUsesOnlyTwoSecondsOfALongGrant() {
+        VOTERS.forEach(it ->
+                holder.granted(it, 200, holder.heartbeat(), new Ping.Reply(TERM, VOTERS, 8_000, Map.of(), 0), 201));
+
+        assertThat(holder.expiresMs(VOTERS)).isEqualTo(2_200);
     }
 
     private void ping(long sentMs, long term, int... voters) {

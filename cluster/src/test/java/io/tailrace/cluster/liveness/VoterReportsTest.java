@@ -3,6 +3,7 @@ package io.tailrace.cluster.liveness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.controller.ControllerHarness;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -32,5 +33,17 @@ class VoterReportsTest {
         assertThat(reports.missing(3, 30, VOTERS, 7, 5_000)).isEmpty();
         assertThat(reports.missing(3, 30, VOTERS, 8, 200)).isEmpty();
         assertThat(reports.missing(3, 30, List.of(1, 2, 4), 7, 200)).isEmpty();
+    }
+
+    @Test
+    void aStallIsSharedIfItHitsAllInSyncReplicasOfAPartition() {
+        ControllerHarness cluster = ControllerHarness.leadingThree().withNodes("a", "a", "a", "a", "a");
+        cluster.place(1, 4, 5);
+
+        reports.add(1, 100, new Ping.Reply(7, VOTERS, 900, Map.of(), 0, Ping.VERSION, List.of(4, 6), List.of()));
+
+        assertThat(reports.sharesStall(5, cluster.published(), VOTERS, 200)).isTrue();
+        assertThat(reports.sharesStall(4, cluster.published(), VOTERS, 200)).isFalse();
+        assertThat(reports.sharesStall(6, cluster.published(), VOTERS, 200)).isFalse();
     }
 }

@@ -57,6 +57,11 @@ public interface Disk {
         return true;
     }
 
+    /** Returns the bytes that this process has read from devices and written to them, or 0 if that is unknown. */
+    default long transferredBytes() {
+        return 0;
+    }
+
     boolean exists(Path path);
 
     /** Returns the length of a file in bytes, without opening it. */

@@ -220,6 +220,18 @@ public final class RealDisk implements Disk {
     }
 
     @Override
+    public long transferredBytes() {
+        try {
+            return Files.readAllLines(Path.of("/proc/self/io")).stream()
+                    .filter(line -> line.startsWith("read_bytes: ") || line.startsWith("write_bytes: "))
+                    .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(' ') + 1)))
+                    .sum();
+        } catch (IOException e) {
+            return 0; // only Linux has this file
+        }
+    }
+
+    @Override
     public long reservedBytes(Path directory) {
         try {
             return COPY_ON_WRITE.contains(Files.getFileStore(directory).type()) ? COPY_ON_WRITE_RESERVE : 0;

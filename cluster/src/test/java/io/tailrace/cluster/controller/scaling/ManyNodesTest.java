@@ -7,7 +7,7 @@ import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
 import io.tailrace.cluster.controller.ControllerEvent.Ended;
 import io.tailrace.cluster.controller.ControllerEvent.LeadershipChanged;
-import io.tailrace.cluster.controller.ControllerEvent.Suspected;
+import io.tailrace.cluster.controller.ControllerEvent.PausesKnown;
 import io.tailrace.cluster.controller.ControllerEvent.Ticked;
 import io.tailrace.cluster.controller.ControllerHarness;
 import io.tailrace.cluster.controller.PermissivePolicy;
@@ -43,7 +43,6 @@ import org.junit.jupiter.api.Test;
 class ManyNodesTest {
 
     private static final long SESSION_MS = ControllerHarness.LIVENESS.sessionTimeoutMs();
-    private static final long SUSPICION_MS = ControllerHarness.LIVENESS.suspicionMs();
     private static final long REBALANCE_MS = ControllerHarness.LIVENESS.rebalanceIntervalMs();
 
     /** Node 1 is the controller's; partition 0 of "t" is on 2, 3, 1, led by 2. */
@@ -116,27 +115,14 @@ class ManyNodesTest {
     }
 
     @Test
-    void suspicionShortensASessionAndAHeartbeatMakesUpForIt() {
-        harness.step(new Suspected(2));
-        harness.step(new Suspected(3));
-        at(SUSPICION_MS - 200);
-        beat(3);
-        at(SUSPICION_MS);
-        assertThat(harness.broker(2).fenced()).isTrue();
-        assertThat(harness.broker(3).fenced()).isFalse();
-    }
-
-    @Test
-    void aSuspectedNodeThatHasMissedHeartbeatsAlreadyIsGivenALittleTimeOnly() {
-        at(2 * SUSPICION_MS);
-        beat(3);
-        harness.step(new Suspected(2));
-        harness.step(new Suspected(3));
-        at(2 * SUSPICION_MS + SUSPICION_MS / 4 - 1);
+    void aKnownPauseLengthensOnlyTheSessionOfItsNode() {
+        harness.step(new PausesKnown(Map.of(2, 5_000L)));
+        beat(2);
+        at(SESSION_MS + 4_800);
         assertThat(harness.broker(2).fenced()).isFalse();
-        at(2 * SUSPICION_MS + SUSPICION_MS / 4);
+        assertThat(harness.broker(3).fenced()).isTrue();
+        at(SESSION_MS + 5_000);
         assertThat(harness.broker(2).fenced()).isTrue();
-        assertThat(harness.broker(3).fenced()).isFalse();
     }
 
     @Test
@@ -165,23 +151,14 @@ class ManyNodesTest {
     }
 
     @Test
-    void aSuspicionFromBeforeItLedCountsForANewController() {
-        harness.step(new LeadershipChanged(2, 3));
-        harness.step(new Suspected(2));
-        harness.step(new LeadershipChanged(3, 1));
-        beat(3);
-        at(SUSPICION_MS);
-        assertThat(harness.broker(2).fenced()).isTrue();
-        assertThat(harness.broker(3).fenced()).isFalse();
-    }
-
-    /** That it leads no more may be since it hangs. */
-    @Test
-    void aNewControllerGivesThePreviousOneLittleTimeToShowItself() {
+    void aNewControllerGivesThePreviousOneAWholeSession() {
         harness.step(new LeadershipChanged(2, 3));
         harness.step(new LeadershipChanged(3, -1));
         harness.step(new LeadershipChanged(4, 1));
-        at(SUSPICION_MS);
+        at(SESSION_MS - 200);
+        assertThat(harness.broker(3).fenced()).isFalse();
+        beat(2);
+        at(SESSION_MS);
         assertThat(harness.broker(3).fenced()).isTrue();
         assertThat(harness.broker(2).fenced()).isFalse();
     }

@@ -5,9 +5,13 @@ import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.ClusterProcesses.Place;
 import io.tailrace.broker.StockClients;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,12 +32,20 @@ class FloodIT {
 
     private static final int PRODUCERS = Integer.getInteger("tailrace.flood.producers", 12);
 
+    /** The CPU quota of each node; 0 for none. */
+    private static final double CORES = Double.parseDouble(System.getProperty("tailrace.chaos.cores", "0"));
+
+    /** The round trip between nodes; 0 for direct connections. */
+    private static final long RTT_MS = Long.getLong("tailrace.chaos.rtt", 0);
+
     @Test
     void storesEachRecordOnceAndKeepsAllLeadersAndReplicas(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
-        try (ClusterProcesses cluster = new ClusterProcesses(directory, 3)) {
+        try (CpuQuotas quotas = new CpuQuotas();
+                DelayProxy proxy = new DelayProxy(Duration.ofMillis(RTT_MS));
+                ClusterProcesses cluster = new ClusterProcesses(directory, places(directory, quotas, proxy))) {
             for (int node = 1; node <= 3; node++) {
-                cluster.start(node, "log.retention.check.interval.ms", "2000", "cluster.tls", "off");
+                start(cluster, node);
             }
             try (Admin admin = cluster.admin()) {
                 cluster.eventually(
@@ -68,8 +80,44 @@ class FloodIT {
             }
             for (int node = 1; node <= 3; node++) {
                 assertThat(cluster.printed(node)).noneMatch(line -> line.contains("left the in-sync replicas"));
+                if (CORES > 0 || RTT_MS > 0) {
+                    assertThat(cluster.printed(node))
+                            .as("the log since the start")
+                            .noneMatch(line -> line.contains("is fenced") || line.contains("is demoted"));
+                }
             }
         }
+    }
+
+    private static List<Place> places(Path directory, CpuQuotas quotas, DelayProxy proxy) throws IOException {
+        List<Place> places = new ArrayList<>();
+        for (Place it : ClusterProcesses.onLoopback(directory, 3)) {
+            places.add(new Place(
+                    it.host(),
+                    it.kafkaPort(),
+                    it.clusterPort(),
+                    it.data(),
+                    CORES > 0 ? quotas.limit(CORES) : List.of()));
+            for (int port = 0; RTT_MS > 0 && port < 3; port++) {
+                proxy.forward(it.clusterPort() + port);
+            }
+        }
+        return places;
+    }
+
+    private static void start(ClusterProcesses cluster, int node) throws IOException {
+        String host = RTT_MS > 0 ? DelayProxy.HOST : "127.0.0.1";
+        String bootstrap = "controller.quorum.bootstrap.servers";
+        cluster.start(
+                node,
+                "log.retention.check.interval.ms",
+                "2000",
+                "cluster.tls",
+                "off",
+                "cluster.advertised.host",
+                host,
+                bootstrap,
+                cluster.config(node).get(bootstrap).replace("127.0.0.1", host));
     }
 
     /** Returns the term of the metadata log, which rises with each election of a controller. */

@@ -314,7 +314,7 @@ record Plan(
     }
 
     List<String> topics() {
-        if (Scenario.PLANNED.contains(scenario.kind())) {
+        if (Scenario.PLANNED.contains(scenario.kind()) || Scenario.HICCUPS.contains(scenario.kind())) {
             return List.of(EVENTS, BULK, EXPIRING, PLAIN);
         }
         return has(Feature.COMPACTION) ? List.of(EVENTS, BULK, EXPIRING, TABLE) : List.of(EVENTS, BULK, EXPIRING);

@@ -23,6 +23,9 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
     /** The kinds that {@link PlannedMoves} runs. They ignore the duration. */
     public static final List<Kind> PLANNED = List.of(Kind.ROLLING_RESTART, Kind.REASSIGNMENTS, Kind.DEMOTED_LEADER);
 
+    /** The kinds that {@link Hiccups} runs. They ignore the duration. */
+    public static final List<Kind> HICCUPS = List.of(Kind.SHARED_STALL, Kind.SLOW_CONTROLLER, Kind.RECURRING_PAUSE);
+
     /** The kind of trouble that the cluster meets. */
     public enum Kind {
         /** The seed selects the cluster, its features and some of the faults. */
@@ -51,6 +54,12 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         CLOCK_STEPS,
         /** The control run for {@link #CLOCK_STEPS}: the same events, but the nodes see no step. */
         UNSEEN_CLOCK_STEPS,
+        /** The disks of all nodes stop for the same seconds. */
+        SHARED_STALL,
+        /** An election of the controller takes seconds, and so do its commits. */
+        SLOW_CONTROLLER,
+        /** A process pauses, and does so again a minute later. */
+        RECURRING_PAUSE,
         /** The leader of the schemas is replaced, and neither it nor a node that reads from it learns of that. */
         REPLACED_SCHEMA_LEADER,
         /** Each node stops cleanly and starts again, and a preferred election follows. */

@@ -6,6 +6,7 @@ import io.tailrace.broker.simulation.platform.Scheduler;
 import io.tailrace.broker.simulation.platform.SimStore;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.nio.file.Path;
@@ -87,8 +88,26 @@ final class SimCluster {
 
     void onImage(ClusterImage applied) {
         if (applied.version() > image.version()) {
+            requireEndedLeases(applied);
             image = applied;
             storeFaults.onImage(applied);
+        }
+    }
+
+    /** A node that this image fences must not hold its lease before it knows that. */
+    private void requireEndedLeases(ClusterImage next) {
+        for (Host host : hosts.values()) {
+            BrokerImage broker = next.brokers().get(host.id());
+            if (broker != null && broker.fenced() && host.isServing()) {
+                MetadataView view = host.node().core().metadata();
+                BrokerImage known = view.image().brokers().get(host.id());
+                oracle.require(
+                        known == null
+                                || known.fenced()
+                                || view.image().version() > next.version()
+                                || !view.lease().isHeld(),
+                        () -> "FENCED_WITH_LEASE: node " + host.id());
+            }
         }
     }
 

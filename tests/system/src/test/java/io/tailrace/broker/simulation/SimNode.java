@@ -6,6 +6,7 @@ import io.tailrace.broker.NodeCore;
 import io.tailrace.broker.NodeParts;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.controller.PingLinks;
 import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.replication.LinkReplicaTransport;
@@ -228,8 +229,14 @@ final class SimNode implements ClusterLinks {
     }
 
     @Override
-    public void onTrouble(IntConsumer ended, IntConsumer silent) {
-        metadataLog.onTrouble(ended, silent);
+    public PingLinks pingLinks(Vertx owner) {
+        Context pings = vertx.createEventLoopContext();
+        return () -> pings; // they have their own thread, but stay on the bus
+    }
+
+    @Override
+    public void onEnded(IntConsumer listener) {
+        metadataLog.onEnded(listener);
     }
 
     @Override

@@ -52,7 +52,6 @@ final class SimQuorum {
         Replica replica;
         boolean votes;
         long heardMs;
-        boolean isReported;
 
         /** The number of entries on its disk. */
         int stored;
@@ -67,6 +66,7 @@ final class SimQuorum {
     private long term;
     private long nextElectionMs;
     private boolean isReelectionDue;
+    private long commitDelayMs;
 
     SimQuorum(Scheduler scheduler, Network network) {
         this.scheduler = scheduler;
@@ -91,6 +91,18 @@ final class SimQuorum {
     /** As if the leader had paused, and had won the election that followed. */
     void reelectBeforeNextEntry() {
         isReelectionDue = true;
+    }
+
+    /** All nodes enter a term in which nobody is elected. */
+    void splitVote(long durationMs) {
+        leader = null;
+        term++;
+        nextElectionMs = scheduler.nowMs() + durationMs - 3 * TICK_MS; // a node may learn the result this late
+        members.values().forEach(member -> member.replica.announce(term, -1));
+    }
+
+    void delayCommits(long delayMs) {
+        commitDelayMs = delayMs;
     }
 
     private Stream<Member> voters() {
@@ -130,7 +142,7 @@ final class SimQuorum {
                 .skip(voters().count() / 2)
                 .findFirst()
                 .orElse(0);
-        return Math.max(replica.disk.latencyNanos(), ofMajority);
+        return Math.max(replica.disk.latencyNanos(), ofMajority) + commitDelayMs * 1_000_000;
     }
 
     private void tick() {
@@ -154,7 +166,6 @@ final class SimQuorum {
         if (leader != null) {
             term++;
             scheduler.log("QUORUM node " + leader.id + " leads term " + term);
-            members.values().forEach(member -> member.isReported = false);
             replicate();
         }
         return leader != null;
@@ -164,12 +175,7 @@ final class SimQuorum {
         members.forEach((id, member) -> {
             if (responds(member, leader)) {
                 member.heardMs = scheduler.nowMs();
-                member.isReported = false;
                 member.replica.catchUp();
-            } else if (!member.isReported && scheduler.nowMs() - member.heardMs > ELECTION_TIMEOUT_MS) {
-                member.isReported = true;
-                Replica reporter = leader;
-                reporter.deliver(() -> reporter.onSilent.accept(id));
             }
         });
     }
@@ -198,7 +204,6 @@ final class SimQuorum {
         private final SimThread thread;
         private Listener listener;
         private IntConsumer onEnded = nodeId -> {};
-        private IntConsumer onSilent = nodeId -> {};
         private int delivered;
         private long knownTerm;
         private int knownLeader = -1;
@@ -214,9 +219,8 @@ final class SimQuorum {
             process.addExitListener(() -> onExit(this));
         }
 
-        void onTrouble(IntConsumer ended, IntConsumer silent) {
+        void onEnded(IntConsumer ended) {
             onEnded = ended;
-            onSilent = silent;
         }
 
         private boolean isRunning() {

@@ -96,6 +96,8 @@ public final class Simulation {
                         "the remaining nodes do not serve",
                         new JointFailure(cluster, workload, operator)::run,
                         () -> workload.failingSince(scheduler.nowMs() - MAX_RESUME_MS));
+            case SHARED_STALL, SLOW_CONTROLLER, RECURRING_PAUSE ->
+                await("the delays do not end", new Hiccups(cluster, workload, operator)::run, cluster::defects);
             case HANGING_STORE -> hangStore(scenario.durationMs());
             case REPLACED_SCHEMA_LEADER -> replaceSchemaLeader(scenario.durationMs());
             case ROLLING_RESTART, REASSIGNMENTS, DEMOTED_LEADER ->

@@ -90,6 +90,21 @@ class SimulationTest {
         }
     }
 
+    static Stream<Scenario> hiccups() {
+        return LongStream.rangeClosed(1, Long.getLong("tailrace.seeds", 2))
+                .boxed()
+                .flatMap(seed -> Scenario.HICCUPS.stream().map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));
+    }
+
+    @Tag("cluster")
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("hiccups")
+    void hiccupsMoveNoLeaderAndRepeatNoRecord(Scenario scenario) {
+        Report report = SIMULATOR.run(scenario, directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+    }
+
     static Stream<Scenario> plannedMoves() {
         return LongStream.rangeClosed(1, Long.getLong("tailrace.seeds", 2))
                 .boxed()

@@ -7,6 +7,7 @@ import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cli.text.TextFile;
 import io.tailrace.cluster.controller.ControllerConfig.Scaling;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
+import io.tailrace.cluster.liveness.Timeouts;
 import io.tailrace.protocol.tls.TlsStores;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -50,6 +51,7 @@ public record ClusterConfig(
         TlsStores certificates,
         List<Path> certificateFiles,
         int voters,
+        Timeouts timeouts,
         long heartbeatMs,
         long sessionTimeoutMs,
         long replicaLagMaxMs,
@@ -110,20 +112,28 @@ public record ClusterConfig(
             "nodes",
             "Number of voters of the metadata log. The first nodes to join become voters, and further nodes only follow the"
                     + " log. The cluster survives the loss of a minority of voters.");
+    static final Key<Integer> NODE_TIMEOUT = Key.integer(
+            "node.timeout.ms",
+            (int) Timeouts.DEFAULT.nodeMs(),
+            1_500,
+            60_000,
+            "milliseconds",
+            "Silence after which a node is replaced; an ended process is noticed at once. Raise it on all nodes if your"
+                    + " machines or disks pause. The timeouts for the controller, sessions, links and hanging disks grow with it.");
     static final Key<Long> HEARTBEAT = Key.number(
             "broker.heartbeat.interval.ms",
             2_000,
             10,
             "milliseconds",
-            "How often a node sends a heartbeat to the controller. An ended process is noticed at once. A silent node is"
-                    + " replaced after half of this time, but at least a second; on busy machines, after this time plus a second.");
+            "How often a node sends a heartbeat to the controller. A silent node gets half of this time, if that is"
+                    + " longer than node.timeout.ms.");
     static final Key<Long> SESSION = Key.number(
             "broker.session.timeout.ms",
             6_000,
             100,
             "milliseconds",
-            "Time without a heartbeat after which a node loses its leaderships; Kafka's default is 9000. If the node does"
-                    + " not respond to the controller either, the limit is one heartbeat interval plus one second.");
+            "Time without a heartbeat after which a node loses its leaderships; Kafka's default is 9000. If you raise"
+                    + " node.timeout.ms, a session lasts at least four times as long as that.");
     static final Key<Long> REPLICA_LAG = Key.number(
             "replica.lag.time.max.ms",
             10_000,
@@ -190,6 +200,7 @@ public record ClusterConfig(
             SECRET_FILE,
             TLS,
             VOTERS,
+            NODE_TIMEOUT,
             HEARTBEAT,
             SESSION,
             REPLICA_LAG,
@@ -292,6 +303,7 @@ public record ClusterConfig(
             Optional<PeerAddress> advertised,
             List<PeerAddress> bootstrap,
             String secret) {
+        Timeouts timeouts = new Timeouts(settings.get(NODE_TIMEOUT));
         long heartbeatMs = settings.get(HEARTBEAT);
         if (settings.get(SESSION) < 2 * heartbeatMs) {
             heartbeatMs = settings.get(SESSION) / 2;
@@ -309,8 +321,9 @@ public record ClusterConfig(
                 TlsConfig.ownStores(settings, NODES),
                 TlsConfig.ownFiles(settings, NODES),
                 settings.get(VOTERS),
+                timeouts,
                 heartbeatMs,
-                settings.get(SESSION),
+                timeouts.sessionMs(settings.get(SESSION)),
                 settings.get(REPLICA_LAG),
                 settings.get(REBALANCE),
                 settings.get(REBALANCE_INTERVAL) * 1_000,

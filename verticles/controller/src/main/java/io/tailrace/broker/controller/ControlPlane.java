@@ -105,6 +105,7 @@ public final class ControlPlane {
         this.detector = new FailureDetector(vertx, this.config, heartbeatMs, images, log, evidence, verticle);
         images.voters(log::voterIds);
         images.lease(detector);
+        images.onRequestFailed(detector::requestFailed);
     }
 
     /** Opens the metadata log and waits until some node leads it. Fails if the log cannot be opened, or belongs to another cluster. */
@@ -240,7 +241,7 @@ public final class ControlPlane {
 
     /** Returns true unless the lease is lost, or if this node has given it up and can still ask for permission to stop. */
     public boolean hasController() {
-        return detector.isWithdrawn() ? silenceMs() < config.liveness().suspicionMs() : !detector.isLost();
+        return detector.isWithdrawn() ? silenceMs() < config.liveness().sessionTimeoutMs() : !detector.isLost();
     }
 
     /** Returns the age of the last heartbeat that a controller accepted, or 0 on a single node. Thread-safe. */
@@ -252,11 +253,6 @@ public final class ControlPlane {
     /** Returns the voters and observers of the metadata log, as this node sees them. */
     public QuorumView quorum() {
         return log.describe();
-    }
-
-    /** Tells the controller that a node has dropped out of the cluster membership, and may be down. */
-    public void suspect(int nodeId) {
-        verticle.suspect(nodeId);
     }
 
     /** Stops this node, because it was removed from the metadata log. Thread-safe. */

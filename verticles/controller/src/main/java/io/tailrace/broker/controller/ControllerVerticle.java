@@ -23,7 +23,6 @@ import io.tailrace.cluster.controller.ControllerEvent.Ended;
 import io.tailrace.cluster.controller.ControllerEvent.LeadershipChanged;
 import io.tailrace.cluster.controller.ControllerEvent.Restored;
 import io.tailrace.cluster.controller.ControllerEvent.Submitted;
-import io.tailrace.cluster.controller.ControllerEvent.Suspected;
 import io.tailrace.cluster.controller.ControllerEvent.Ticked;
 import io.tailrace.cluster.controller.ControllerEvent.VotersKnown;
 import io.tailrace.cluster.controller.TopicIds;
@@ -50,6 +49,7 @@ import io.vertx.core.eventbus.MessageConsumer;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -72,18 +72,10 @@ public final class ControllerVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControllerVerticle.class);
 
-    /** How often the sessions of nodes are checked while no node is suspected; more often if sessions are short. */
+    /** How often the sessions of nodes are checked; more often if sessions are short. */
     private static final long TICK_MS = 2_000;
 
     private static final long TICKS_IN_SESSION = 3;
-
-    /**
-     * The interval of session checks while a node is suspected to be down. These frequent checks continue for longer
-     * than that node's shortened session timeout.
-     */
-    private static final long ALERT_TICK_MS = 100;
-
-    private static final long ALERT_TICKS = 30;
 
     private final ControllerConfig config;
     private final MetadataLog log;
@@ -100,7 +92,6 @@ public final class ControllerVerticle extends VerticleBase {
     private final Promise<Void> controllerKnown = Promise.promise();
     private long nextRequest;
     private boolean stepping;
-    private long alertTicksLeft;
 
     /** The id of the timer that checks the nodes' sessions. It runs only while this node is the controller. */
     private @Nullable Long watchId;
@@ -168,14 +159,6 @@ public final class ControllerVerticle extends VerticleBase {
         return Objects.requireNonNull(home, "not started");
     }
 
-    /** Tells the controller that a node has dropped out of the cluster membership, and may be down. Thread-safe. */
-    public void suspect(int nodeId) {
-        Context mine = home;
-        if (mine != null) {
-            mine.runOnContext(any -> alerted(new Suspected(nodeId)));
-        }
-    }
-
     /** Reports that a node's machine refuses connections, so its process has ended. Thread-safe. */
     public void ended(int nodeId) {
         Context mine = home;
@@ -189,23 +172,9 @@ public final class ControllerVerticle extends VerticleBase {
         take(new ControllerEvent.Missed(report));
     }
 
-    private void alerted(ControllerEvent event) {
-        take(event);
-        beAlert();
-    }
-
-    private void beAlert() {
-        boolean calm = alertTicksLeft == 0;
-        alertTicksLeft = ALERT_TICKS;
-        if (calm) {
-            vertx.setPeriodic(ALERT_TICK_MS, id -> {
-                take(new Ticked());
-                alertTicksLeft--;
-                if (alertTicksLeft == 0) {
-                    vertx.cancelTimer(id);
-                }
-            });
-        }
+    /** Tells the controller which nodes need longer sessions. Must run on the controller's context. */
+    void pauses(Map<Integer, Long> pausesMs) {
+        take(new ControllerEvent.PausesKnown(pausesMs));
     }
 
     @Override
@@ -335,17 +304,24 @@ public final class ControllerVerticle extends VerticleBase {
             watchId = Metronome.setPeriodic(vertx, tickMs, () -> {
                 take(new Ticked());
                 voteKeeper.tick(vertx, images.image());
-                if (Demotion.of(config.nodeId(), images.image()).isPresent()
-                        && log.voterIds().size() > 1) {
+                if (isOnlyDemotedVoter()) {
                     resign(new Resign("it is demoted"));
                 }
                 departed.due(images.image(), SteadyClock.nowMs()).forEach(this::unregister);
             });
-            beAlert(); // Check sessions often at first, because the previous controller's node may hang
+
         } else if (!controls && watchId != null) {
             vertx.cancelTimer(watchId);
             watchId = null;
         }
+    }
+
+    /** Two demoted voters could pass the controller's role back and forth. */
+    private boolean isOnlyDemotedVoter() {
+        List<Integer> voters = log.voterIds();
+        return voters.size() > 1
+                && voters.stream()
+                        .allMatch(it -> Demotion.of(it, images.image()).isPresent() == (it == config.nodeId()));
     }
 
     private void reply(Reply it) {

@@ -26,6 +26,8 @@ public final class DiskProbe {
 
     private static final String FILE = "disk-probe";
 
+    private static final long RATE_INTERVAL_MS = 5_000;
+
     private final Vertx vertx;
     private final Disk disk;
     private final List<Path> directories;
@@ -33,6 +35,10 @@ public final class DiskProbe {
 
     /** The directory of the running probe, or the slowest one of the last. */
     private volatile Path suspect;
+
+    private volatile long bytesPerSecond;
+    private long sampledBytes;
+    private long sampledMs = SteadyClock.nowMs() - RATE_INTERVAL_MS;
 
     /** @param directories at least one */
     public DiskProbe(Vertx vertx, Disk disk, List<Path> directories) {
@@ -55,7 +61,23 @@ public final class DiskProbe {
         return suspect;
     }
 
+    /** Returns the recent rate of this process's own reads and writes, behind which a probe waits. Thread-safe. */
+    long bytesPerSecond() {
+        return bytesPerSecond;
+    }
+
+    private void sampleRate() {
+        long nowMs = SteadyClock.nowMs();
+        if (nowMs - sampledMs >= RATE_INTERVAL_MS) {
+            long bytes = disk.transferredBytes();
+            bytesPerSecond = sampledBytes == 0 ? 0 : Math.max(0, bytes - sampledBytes) * 1_000 / (nowMs - sampledMs);
+            sampledBytes = bytes;
+            sampledMs = nowMs;
+        }
+    }
+
     private long probeAll() {
+        sampleRate();
         long maxMs = 0;
         Path slowest = suspect;
         for (Path directory : directories) {

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
-import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.time.Metronome;
-import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.health.ClusterProblems;
 import io.tailrace.cluster.liveness.DiskLatency;
@@ -11,6 +9,7 @@ import io.tailrace.cluster.liveness.LeaseGrants;
 import io.tailrace.cluster.liveness.LeaseHolder;
 import io.tailrace.cluster.liveness.Ping;
 import io.tailrace.cluster.liveness.PingSchedule;
+import io.tailrace.cluster.liveness.Timeouts;
 import io.tailrace.cluster.liveness.VoterReports;
 import io.tailrace.cluster.machine.RunningClock;
 import io.tailrace.cluster.metadata.BrokerImage;
@@ -26,17 +25,17 @@ import io.tailrace.protocol.health.FenceReason;
 import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
 import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.eventbus.MessageConsumer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,14 +45,15 @@ import org.slf4j.LoggerFactory;
  * majority of the voters misses, and withdraws this node while its disk hangs. The package
  * {@link io.tailrace.cluster.liveness} makes the decisions.
  *
- * <p>Runs on the controller's context. The public methods are thread-safe.
+ * <p>Runs on the context of the {@link PingLinks}. The public methods are thread-safe, and {@link Heartbeat} calls the others
+ * on the controller's context.
  */
 public final class FailureDetector implements Lease {
 
     private static final Logger LOG = LoggerFactory.getLogger(FailureDetector.class);
 
-    /** The shortest silence after which a voter reports a node. */
-    private static final long MIN_TIMEOUT_MS = 1_000;
+    /** Towards a short lease, a heartbeat counts for its interval and this time. */
+    private static final long LATE_MS = 1_000;
 
     /** The lease counts as lost after this many rounds without it. */
     private static final int LOST_ROUNDS = 4;
@@ -61,27 +61,26 @@ public final class FailureDetector implements Lease {
     /** A node that has just started is not reported while it waits this long for its first lease. */
     private static final long FIRST_LEASE_MS = 5_000;
 
-    /**
-     * The sources of evidence besides the pings.
-     *
-     * @param membershipSilenceMs returns the age of a node's last heartbeat in the membership service
-     */
-    public record Sources(DiskProbe disks, IntToLongFunction membershipSilenceMs) {}
+    /** The sources of evidence about this node's disks, and about other nodes. */
+    public record Sources(DiskProbe disks, PingLinks links) {}
 
     private final Vertx vertx;
     private final int nodeId;
-    private final long suspicionMs;
+    private final Context context;
+    private final Timeouts timeouts;
+    private final long sessionMs;
+    private final long shortSessionMs;
     private final MetadataView images;
     private final MetadataLog log;
     private final Sources sources;
     private final ControllerVerticle controller;
-    private final NodeChannel<Ping, Ping.Reply> channel;
+    private final PingChannel channel;
     private final RunningClock clock = new RunningClock(2 * Ping.INTERVAL_MS, SteadyClock.nowMs());
     private final LeaseGrants grants;
     private final LeaseHolder holder;
     private final PingSchedule schedule;
     private final VoterReports reports = new VoterReports();
-    private final DiskLatency latency = new DiskLatency();
+    private final DiskLatency latency;
 
     /** By node, the broker epoch of its last process that is known to have ended. */
     private final Map<Integer, Long> endedEpochs = new ConcurrentHashMap<>();
@@ -89,11 +88,14 @@ public final class FailureDetector implements Lease {
     /** By node, the broker epoch of a process whose last ping said that its disk hangs. */
     private final Map<Integer, Long> withdrawnEpochs = new ConcurrentHashMap<>();
 
-    private @Nullable Heartbeat heartbeat;
-    private @Nullable MessageConsumer<?> consumer;
-    private @Nullable Long timerId;
+    /** The nodes to which a request has failed since the last round. */
+    private final Set<Integer> doubted = ConcurrentHashMap.newKeySet();
+
+    private volatile @Nullable Heartbeat heartbeat;
+    private volatile @Nullable Long timerId;
 
     private boolean isStopped;
+    private Map<Integer, Long> pausesMs = Map.of();
     private List<Integer> voters = List.of();
     private volatile List<Integer> unreachable = List.of();
     private volatile Runnable listener = () -> {};
@@ -119,23 +121,24 @@ public final class FailureDetector implements Lease {
             ControllerVerticle controller) {
         this.vertx = vertx;
         this.nodeId = config.nodeId();
-        this.suspicionMs = config.liveness().suspicionMs();
+        this.context = sources.links().context();
+        this.timeouts = new Timeouts(Math.max(config.liveness().nodeTimeoutMs(), heartbeatMs / 2));
+        this.sessionMs = config.liveness().sessionTimeoutMs();
+        this.shortSessionMs = Math.min(sessionMs, heartbeatMs + LATE_MS);
         this.images = images;
         this.log = log;
         this.sources = sources;
         this.controller = controller;
-        this.channel = NodeChannel.withBuffers(vertx, images, Addresses::ping, Ping.class, Ping.Reply.class);
-        long minTimeoutMs = Math.max(MIN_TIMEOUT_MS, heartbeatMs / 2);
-        this.grants = new LeaseGrants(minTimeoutMs, Math.max(3 * MIN_TIMEOUT_MS, suspicionMs));
-        this.holder = new LeaseHolder(suspicionMs);
-        this.schedule = new PingSchedule(nodeId, Math.max(3 * MIN_TIMEOUT_MS, suspicionMs));
+        this.channel = new PingChannel(vertx, images, sources.links(), controller, timeouts.maxNodeMs());
+        this.grants = new LeaseGrants(timeouts);
+        this.holder = new LeaseHolder(shortSessionMs);
+        this.schedule = new PingSchedule(nodeId, timeouts.linkMs());
+        this.latency = new DiskLatency(timeouts);
     }
 
     /** Begins to answer pings. */
     void serve() {
-        controller
-                .context()
-                .runOnContext(any -> consumer = channel.serve(nodeId, ping -> Future.succeededFuture(answer(ping))));
+        context.runOnContext(any -> channel.serve(nodeId, this::answer));
     }
 
     /** Begins to send pings, as soon as the cluster has a second node. A single node never wakes for them. */
@@ -150,8 +153,14 @@ public final class FailureDetector implements Lease {
 
     private void onImage(ClusterImage image) {
         checkDemotion(image);
+        if (timerId == null && !isAlone()) {
+            context.runOnContext(any -> startRounds());
+        }
+    }
 
-        if (timerId == null && !isStopped && !isAlone()) {
+    private void startRounds() {
+
+        if (timerId == null && !isStopped) {
             heldMs = SteadyClock.nowMs();
             timerId = Metronome.setPeriodic(vertx, Ping.INTERVAL_MS, this::tick);
             pingRound();
@@ -160,13 +169,12 @@ public final class FailureDetector implements Lease {
 
     Future<Void> stop() {
         Promise<Void> stopped = Promise.promise();
-        controller.context().runOnContext(any -> {
+        context.runOnContext(any -> {
             isStopped = true;
             if (timerId != null) {
                 vertx.cancelTimer(timerId);
             }
-            Future<Void> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
-            silent.eventually(sources.disks()::close).onComplete(stopped);
+            channel.close().eventually(sources.disks()::close).onComplete(stopped);
         });
         return stopped.future();
     }
@@ -233,9 +241,7 @@ public final class FailureDetector implements Lease {
                 problems.add(ProblemCode.NODE_UNREACHABLE.at(
                         node,
                         "node " + node + " does not answer the pings of " + self
-                                + (hasEnded(node)
-                                        ? ", because its process has ended"
-                                        : " on the third of its cluster ports")));
+                                + (hasEnded(node) ? ", because its process has ended" : "")));
             }
         }
         return problems;
@@ -287,9 +293,19 @@ public final class FailureDetector implements Lease {
         return (images.image().controllerId() == nodeId ? FenceReason.SILENT : FenceReason.UNKNOWN).clause();
     }
 
-    /** Returns the report for the next heartbeat. */
-    NodeHealth health() {
-        return new NodeHealth(latency.typicalMs(), unreachable);
+    /** Has the link to a node tested. Thread-safe. */
+    void requestFailed(int node) {
+        doubted.add(node);
+    }
+
+    /**
+     * Returns the report for the next heartbeat.
+     *
+     * @param unansweredMs the age of the last accepted heartbeat
+     */
+    NodeHealth health(long unansweredMs) {
+        return new NodeHealth(
+                diskMs, unreachable, sources.disks().bytesPerSecond(), sessionMs, unansweredMs > sessionMs);
     }
 
     /**
@@ -306,11 +322,15 @@ public final class FailureDetector implements Lease {
         if (accepted.term() == 0 && images.image().controllerId() == nodeId && !hearsMajority()) {
             return; // a controller accepts its own heartbeats even when it is cut off
         }
+        context.runOnContext(any -> renew(accepted));
+    }
+
+    private void renew(LeaseHolder.Accepted accepted) {
         boolean wasHeld = isGranted();
         boolean isNewTerm = accepted.term() != holder.heartbeat().term();
         holder.accepted(accepted);
         expiresMs = holder.expiresMs(voters);
-        if (timerId != null && (isNewTerm || (!wasHeld && roundsWithoutLease < LOST_ROUNDS))) {
+        if (timerId != null && !isStopped && (isNewTerm || (!wasHeld && roundsWithoutLease < LOST_ROUNDS))) {
             pingRound();
         }
     }
@@ -318,28 +338,43 @@ public final class FailureDetector implements Lease {
     private boolean hearsMajority() {
         List<QuorumView.Member> all = log.describe().voters();
         return all.stream()
-                        .filter(it -> it.silentMs() >= 0 && it.silentMs() < suspicionMs)
+                        .filter(it ->
+                                it.silentMs() >= 0 && it.silentMs() < Math.max(shortSessionMs, timeouts.electionMs()))
                         .count()
                 > all.size() / 2;
     }
 
     private Ping.Reply answer(Ping ping) {
         long runningMs = clock.at(SteadyClock.nowMs());
-        long leaseMs = grants.grant(ping, runningMs);
+        List<Integer> known = voters.isEmpty() ? log.voterIds() : voters;
+        // Only voters get regular pings. Another node would take the gaps between them for pauses.
+        long leaseMs = known.contains(nodeId) ? grants.grant(ping, runningMs) : 0;
+        schedule.heard(ping, runningMs);
         if (ping.withdraws()) {
             withdrawnEpochs.put(ping.nodeId(), ping.brokerEpoch());
         } else {
             withdrawnEpochs.remove(ping.nodeId());
         }
-        Map<Integer, Long> missing = grants.missing(runningMs, sources.membershipSilenceMs());
         return new Ping.Reply(
-                log.term(), voters.isEmpty() ? log.voterIds() : voters, leaseMs, missing, latency.currentMs(runningMs));
+                log.term(),
+                known,
+                leaseMs,
+                grants.missing(runningMs),
+                latency.currentMs(runningMs),
+                Ping.VERSION,
+                grants.reporting(it -> it.diskMs() >= DiskLatency.HEALTHY_MS, runningMs),
+                grants.reporting(it -> it.overdue().contains(ping.nodeId()), runningMs));
     }
 
     private void tick() {
         long nowMs = SteadyClock.nowMs();
         long runningMs = clock.at(nowMs);
-        grants.retain(images.image().brokers().keySet(), runningMs);
+        grants.retain(voters.contains(nodeId) ? images.image().brokers().keySet() : Set.of(), runningMs);
+        for (Integer node : doubted) {
+            doubted.remove(node);
+            schedule.doubt(node);
+        }
+        checkPauses(runningMs);
         checkDisks(nowMs, runningMs);
         checkLease();
         pingRound();
@@ -352,6 +387,35 @@ public final class FailureDetector implements Lease {
         }
     }
 
+    private void checkPauses(long runningMs) {
+        Map<Integer, Long> known = pausesMs;
+        Map<Integer, Long> learned = grants.pausesMs(runningMs);
+        if (!learned.equals(known)) {
+            pausesMs = learned;
+            onController(() -> {
+                controller.pauses(learned);
+                learned.forEach((node, pauseMs) -> {
+                    if (!pauseMs.equals(known.get(node))) {
+                        LOG.info(
+                                "node {} has returned after {} ms of silence, so this voter waits longer for it during the next hour",
+                                node,
+                                pauseMs);
+                    }
+                });
+            });
+        }
+    }
+
+    private void onController(Runnable task) {
+        controller.context().runOnContext(any -> task.run());
+    }
+
+    private boolean canBeReplaced(long nowMs, long runningMs) {
+        return reports.hasHealthyMajority(voters, DiskLatency.HEALTHY_MS, nowMs)
+                && (latency.currentMs(runningMs) >= timeouts.sharedStallMs()
+                        || !reports.sharesStall(nodeId, images.image(), voters, nowMs));
+    }
+
     private void checkDisks(long nowMs, long runningMs) {
         if (latency.startProbe(runningMs)) {
             sources.disks().run().onComplete(done -> {
@@ -362,8 +426,7 @@ public final class FailureDetector implements Lease {
                 diskMs = latency.typicalMs();
             });
         }
-        boolean withdraws = latency.shouldWithdraw(
-                () -> reports.hasHealthyMajority(voters, DiskLatency.HEALTHY_MS, nowMs), runningMs);
+        boolean withdraws = latency.shouldWithdraw(() -> canBeReplaced(nowMs, runningMs), runningMs);
         if (withdraws || isWithdrawn) {
             holder.withdraw(nowMs);
             expiresMs = LeaseHolder.NEVER;
@@ -391,14 +454,14 @@ public final class FailureDetector implements Lease {
         Optional<Demotion> now = Demotion.of(nodeId, image);
         if (!now.equals(demotion)) {
             demotion = now;
-            controller.context().runOnContext(any -> beatNow()); // the controller waits for it
+            beatNow(); // the controller waits for it
             listener.run();
         }
     }
 
     private void beatNow() {
         if (heartbeat != null) {
-            heartbeat.beatNow();
+            onController(heartbeat::beatNow);
         }
     }
 
@@ -409,14 +472,27 @@ public final class FailureDetector implements Lease {
         long brokerEpoch = heartbeat == null ? -1 : heartbeat.brokerEpoch();
         LeaseHolder.Accepted before = holder.heartbeat();
         boolean isGrantedByAll = holder.isGrantedByAll(voters, sentMs);
-        for (PingSchedule.Target target : schedule.nextRound(
-                images.image(), voters, isGrantedByAll, it -> grants.hears(it, runningMs), runningMs)) {
-            Ping ping = new Ping(nodeId, brokerEpoch, isWithdrawn, target.followsSkip());
-            // A failed ping needs no handling: the lease expires, and the schedule counts the node as unreachable.
-            channel.askEvenIfFenced(target.nodeId(), ping, LeaseGrants.MAX_LEASE_MS)
-                    .onSuccess(reply -> answered(target.nodeId(), sentMs, before, reply));
+        List<PingSchedule.Target> targets =
+                new ArrayList<>(schedule.nextRound(images.image(), voters, isGrantedByAll, runningMs));
+        targets.add(new PingSchedule.Target(nodeId, false));
+        List<Integer> overdue = schedule.overdue(runningMs);
+        for (PingSchedule.Target target : targets) {
+            int node = target.nodeId();
+            Ping ping = new Ping(
+                    nodeId,
+                    brokerEpoch,
+                    isWithdrawn,
+                    target.followsSkip(),
+                    Ping.VERSION,
+                    holder.heldMs(node, sentMs),
+                    latency.currentMs(runningMs),
+                    overdue);
+            if (node == nodeId) {
+                answered(node, sentMs, before, answer(ping));
+            } else {
+                channel.send(node, ping, reply -> answered(node, sentMs, before, reply));
+            }
         }
-        answered(nodeId, sentMs, before, answer(new Ping(nodeId, brokerEpoch, isWithdrawn, false)));
     }
 
     private void answered(int node, long sentMs, LeaseHolder.Accepted before, Ping.Reply reply) {
@@ -426,6 +502,14 @@ public final class FailureDetector implements Lease {
         }
         long nowMs = SteadyClock.nowMs();
         reports.add(node, sentMs, reply);
+        reply.waiting().forEach(schedule::doubt);
+        // A voter that has withdrawn reports itself as missing.
+        if (images.image().controllerId() == nodeId
+                && reply.term() == log.term()
+                && reply.diskMs() < timeouts.sharedStallMs()
+                && !reply.missing().containsKey(node)) {
+            log.voterResponds(node);
+        }
         if (!isWithdrawn && holder.granted(node, sentMs, before, reply, nowMs)) {
             beatNow();
         }
@@ -440,7 +524,7 @@ public final class FailureDetector implements Lease {
     private void act(VoterReports.Missing missing) {
         int controllerId = images.image().controllerId();
         if (controllerId == nodeId) {
-            controller.missed(missing);
+            onController(() -> controller.missed(missing));
         } else if (controllerId == missing.nodeId() && !isWithdrawn) {
             log.replaceLeader(controllerId);
         }

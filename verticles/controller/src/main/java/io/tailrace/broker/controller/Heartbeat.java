@@ -206,14 +206,14 @@ final class Heartbeat {
                 wantShutdown,
                 features,
                 load.map(LoadReport::next),
-                detector.map(FailureDetector::health));
+                detector.map(it -> it.health(silentMs())));
         long sentMs = SteadyClock.nowMs();
         long sentNanos = System.nanoTime();
         client.submit(beat, Math.max(1_000, 4 * intervalMs))
                 .onSuccess(reply -> renew(reply, sentMs))
                 .compose(reply -> answered(reply, sentNanos))
                 .onFailure(failure -> warnOnce(failure.toString()))
-                .onComplete(any -> context.runOnContext(now -> later()));
+                .onComplete(any -> context.runOnContext(now -> later(sentMs)));
     }
 
     private boolean wantsFence() {
@@ -222,8 +222,8 @@ final class Heartbeat {
 
     private void renew(ControllerReply reply, long sentMs) {
         if (reply instanceof HeartbeatTaken taken && taken.outcome().isOk()) {
-            detector.ifPresent(it ->
-                    context.runOnContext(any -> it.accepted(new LeaseHolder.Accepted(sentMs, taken.leaseTerm()))));
+            detector.ifPresent(it -> context.runOnContext(
+                    any -> it.accepted(new LeaseHolder.Accepted(sentMs, taken.leaseTerm(), taken.sessionMs()))));
         }
     }
 
@@ -292,8 +292,9 @@ final class Heartbeat {
         }
     }
 
-    private void later() {
-        if (again) {
+    private void later(long sentMs) {
+        // After a late response, the next heartbeat is already due.
+        if (again || SteadyClock.nowMs() - sentMs >= intervalMs) {
             beat();
         } else if (!stopped) {
             timerId = vertx.setTimer(

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
@@ -32,6 +33,7 @@ public final class MetadataPublisher implements MetadataView {
     private volatile Optional<MoveProgress> moves = Optional.empty();
     private volatile Supplier<List<Integer>> voters = List::of;
     private volatile Lease lease = () -> true;
+    private volatile IntConsumer failedRequests = nodeId -> {};
     private volatile Published newest = new Published(LogPosition.START, ClusterImage.empty(""));
 
     @Override
@@ -65,6 +67,15 @@ public final class MetadataPublisher implements MetadataView {
     @Override
     public Optional<MoveProgress> moves() {
         return moves;
+    }
+
+    @Override
+    public void requestFailed(int nodeId) {
+        failedRequests.accept(nodeId);
+    }
+
+    void onRequestFailed(IntConsumer listener) {
+        failedRequests = listener;
     }
 
     void moves(Optional<MoveProgress> progress) {

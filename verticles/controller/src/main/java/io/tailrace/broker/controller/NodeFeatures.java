@@ -67,7 +67,7 @@ public final class NodeFeatures {
         all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(StreamTopics.FEATURE, new FeatureLevels((short) 0, StreamTopics.VERSION_2, (short) 0));
         all.put(LeaderRacks.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
-        all.put(NodeHealth.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        all.put(NodeHealth.FEATURE, new FeatureLevels((short) 0, NodeHealth.WHOLE_SESSIONS, (short) 0));
         all.put(Handovers.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.quorum;
 
+import io.tailrace.cluster.liveness.Timeouts;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -22,7 +23,7 @@ public record QuorumConfig(
      * The default election timeout, as Kafka's {@code controller.quorum.fetch.timeout.ms}. It matters only if the
      * leader hangs or its machine is lost; {@link LostLeader} notices an ended process at once.
      */
-    static final int SILENCE_MS = 2_000;
+    static final int SILENCE_MS = Timeouts.DEFAULT.electionMs();
 
     public QuorumConfig {
         voters = List.copyOf(voters);
@@ -39,6 +40,11 @@ public record QuorumConfig(
     /** Returns the settings of a node that joins existing voters. */
     public static QuorumConfig joining(Path dir, String clusterId, Voter self, long snapshotBytes) {
         return new QuorumConfig(dir, clusterId, self, List.of(), snapshotBytes, SILENCE_MS);
+    }
+
+    /** Returns a copy whose election timeout follows from these timeouts. */
+    public QuorumConfig with(Timeouts timeouts) {
+        return new QuorumConfig(dir, clusterId, self, voters, snapshotBytes, timeouts.electionMs());
     }
 
     /**

@@ -33,16 +33,24 @@ final class QuorumRpc implements RaftServerRpc {
     private final InetSocketAddress address;
     private final OwnVote vote;
     private final KeptVote kept;
+    private final SlowFollowers slow;
     private final LostLeader lostLeader;
     private final FirstElection firstElection;
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private boolean open;
 
-    QuorumRpc(RpcType type, RaftServer server, PeerTransport transport, KeptVote kept, String address) {
+    QuorumRpc(
+            RpcType type,
+            RaftServer server,
+            PeerTransport transport,
+            KeptVote kept,
+            SlowFollowers slow,
+            String address) {
         this.type = type;
         this.server = server;
         this.transport = transport;
         this.kept = kept;
+        this.slow = slow;
         this.vote = new OwnVote(server);
         Candidacy candidacy = new Candidacy(server, this::requestVote);
         this.lostLeader = new LostLeader(server, candidacy, this::isGone);
@@ -103,6 +111,11 @@ final class QuorumRpc implements RaftServerRpc {
     /** See {@link LostLeader#replace}. */
     void replaceLeader(int nodeId) {
         lostLeader.replace(nodeId);
+    }
+
+    /** See {@link SlowFollowers#responds}. */
+    void voterResponds(int nodeId) {
+        slow.responds(nodeId);
     }
 
     private boolean isGone(String voter) {
@@ -176,8 +189,17 @@ final class QuorumRpc implements RaftServerRpc {
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) throws IOException {
         // Save the term here too: a sole voter becomes leader without the vote request that would have saved it.
         kept.isIn(request.getLeaderTerm());
-        return AppendEntriesReplyProto.parseFrom(
-                call(request.getServerRequest(), Kind.APPEND_ENTRIES, request.toByteString()));
+        int follower = QuorumConfig.Voter.nodeIdOf(
+                request.getServerRequest().getReplyId().toStringUtf8());
+        if (request.getEntriesCount() > 0) {
+            slow.beginWrite(follower);
+        }
+        try {
+            return AppendEntriesReplyProto.parseFrom(
+                    call(request.getServerRequest(), Kind.APPEND_ENTRIES, request.toByteString()));
+        } finally {
+            slow.endWrite(follower);
+        }
     }
 
     @Override

@@ -6,6 +6,9 @@ import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
 
 /**
  * Makes Ratis use a {@link PeerTransport} instead of its own, which would open a port on every interface and load a second
@@ -35,10 +38,17 @@ public final class QuorumRpcType implements RpcType {
         PeerTransport transport = parameters.getNonNull(TRANSPORT, PeerTransport.class);
         KeptVote kept = parameters.getNonNull(KEPT, KeptVote.class);
         String address = parameters.getNonNull(ADDRESS, String.class);
+        SlowFollowers slow = new SlowFollowers();
         return new ServerFactory() {
             @Override
+            public LogAppender newLogAppender(RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
+                slow.add(follower);
+                return ServerFactory.super.newLogAppender(division, leader, follower);
+            }
+
+            @Override
             public RaftServerRpc newRaftServerRpc(RaftServer server) {
-                return new QuorumRpc(QuorumRpcType.this, server, transport, kept, address);
+                return new QuorumRpc(QuorumRpcType.this, server, transport, kept, slow, address);
             }
 
             @Override

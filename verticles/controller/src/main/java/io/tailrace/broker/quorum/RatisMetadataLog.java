@@ -77,7 +77,7 @@ public final class RatisMetadataLog implements MetadataLog {
 
     private static final Executor LATER = CompletableFuture.delayedExecutor(40, TimeUnit.MILLISECONDS);
 
-    /** A member counts as alive if it responded within this time, which spans a few heartbeats. */
+    /** A member counts as alive if it responded within this time, or within a longer election timeout. */
     private static final long ALIVE_MS = 3_000;
 
     private record Voters(RaftConfiguration configuration, List<Integer> ids) {}
@@ -274,6 +274,14 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     @Override
+    public void voterResponds(int nodeId) {
+        RaftServer running = server;
+        if (running != null && open && running.getServerRpc() instanceof QuorumRpc rpc) {
+            rpc.voterResponds(nodeId);
+        }
+    }
+
+    @Override
     public long term() {
         return division().map(it -> it.getInfo().getCurrentTerm()).orElse(0L);
     }
@@ -436,16 +444,16 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     /** Returns the live observer with the longest log. */
-    private static Optional<RaftPeer> aliveObserver(QuorumView seen, List<RaftPeer> observers) {
+    private Optional<RaftPeer> aliveObserver(QuorumView seen, List<RaftPeer> observers) {
         return seen.observers().stream()
-                .filter(RatisMetadataLog::isAlive)
+                .filter(this::isAlive)
                 .sorted(Comparator.comparingLong(QuorumView.Member::endIndex).reversed())
                 .flatMap(it -> observers.stream().filter(peer -> isNode(it.nodeId(), peer)))
                 .findFirst();
     }
 
-    private static boolean isAlive(QuorumView.Member member) {
-        return member.silentMs() >= 0 && member.silentMs() <= ALIVE_MS;
+    private boolean isAlive(QuorumView.Member member) {
+        return member.silentMs() >= 0 && member.silentMs() <= Math.max(ALIVE_MS, config.silenceMs());
     }
 
     private static boolean isNode(int nodeId, RaftPeer peer) {

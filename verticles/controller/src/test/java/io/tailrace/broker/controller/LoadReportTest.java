@@ -38,7 +38,7 @@ class LoadReportTest {
     private static final long BYTES = 1_000_000;
     private static final HeartbeatTaken TAKEN = new HeartbeatTaken(Outcome.ok(), true, false, false);
     private static final HeartbeatTaken BY_ANOTHER_CONTROLLER =
-            new HeartbeatTaken(Outcome.ok(), true, false, false, true, Optional.empty(), List.of(), 0);
+            new HeartbeatTaken(Outcome.ok(), true, false, false, true, Optional.empty(), List.of(), 0, 0);
 
     private final MetadataPublisher images = new MetadataPublisher();
     private Context context;

@@ -4,12 +4,16 @@ package io.tailrace.broker.net;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.tailrace.broker.relay.RelayHeader;
+import java.util.function.Consumer;
 
 /** Takes the channels of relayed connections from Vert.x, and moves them between event loops. */
 public final class Channels {
@@ -53,6 +57,30 @@ public final class Channels {
             ChannelFuture unusedToo = loop.register(channel).addListener(registered -> {
                 HangUpWatch.ignoreHangUp(channel); // a registration resets this
                 loop.execute(then);
+            });
+        });
+    }
+
+    /** Moves a new stream of the cluster port to another event loop. Vert.x's handlers cannot move, so they are removed. */
+    public static void moveStream(ChannelHandlerContext stream, EventLoop loop, Consumer<ChannelHandlerContext> next) {
+        Channel channel = stream.channel();
+        if (channel.eventLoop().equals(loop)) {
+            next.accept(stream);
+            return;
+        }
+        channel.config().setAutoRead(false);
+        // The cluster port's response is flushed when the current read ends.
+        channel.eventLoop().execute(() -> {
+            ChannelPipeline pipeline = channel.pipeline();
+            pipeline.toMap().values().stream()
+                    .filter(it -> !(it instanceof SslHandler))
+                    .forEach(pipeline::remove);
+            move(channel, loop, () -> {
+                if (channel.isActive()) {
+                    next.accept(
+                            pipeline.addLast(new ChannelInboundHandlerAdapter()).lastContext());
+                    channel.config().setAutoRead(true);
+                }
             });
         });
     }

@@ -70,7 +70,7 @@ class ControlPlaneTest {
                 new RatisMetadataLog(
                         QuorumConfig.single(dir, cluster, new Voter(1, "d", "127.0.0.1:1"), 1 << 20),
                         PeerTransport.none()),
-                new FailureDetector.Sources(new DiskProbe(vertx, new RealDisk(), List.of(dir)), node -> Long.MAX_VALUE),
+                new FailureDetector.Sources(new DiskProbe(vertx, new RealDisk(), List.of(dir)), PingLinks.none(vertx)),
                 reason -> {
                     throw new AssertionError(reason);
                 });

@@ -39,7 +39,7 @@ class HungMemberTest {
     private static CompletableFuture<HazelcastInstance> start(int node, int port, List<String> members) {
         MembershipConfig config = new MembershipConfig(node, "hung", HOST, HOST, port, members);
         return CompletableFuture.supplyAsync(
-                () -> Hazelcast.newHazelcastInstance(HazelcastMembership.configure(config, lost -> {})),
+                () -> Hazelcast.newHazelcastInstance(HazelcastMembership.configure(config)),
                 task -> new Thread(task).start());
     }
 }

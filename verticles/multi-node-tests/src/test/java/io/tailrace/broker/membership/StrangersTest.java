@@ -4,6 +4,9 @@ package io.tailrace.broker.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.hazelcast.cluster.MembershipAdapter;
+import com.hazelcast.cluster.MembershipEvent;
+import com.hazelcast.config.ListenerConfig;
 import com.hazelcast.core.HazelcastInstance;
 import io.tailrace.broker.trust.BusTransport;
 import io.tailrace.broker.trust.NodeTls;
@@ -49,7 +52,14 @@ class StrangersTest {
 
     private HazelcastInstance member(int node, int port, List<String> members, Queue<Integer> lost) {
         MembershipConfig config = new MembershipConfig(node, "strangers", HOST, HOST, port, members);
-        return HazelcastMembership.join(HazelcastMembership.configure(config, lost::add), tls, older);
+        MembershipAdapter losses = new MembershipAdapter() {
+            @Override
+            public void memberRemoved(MembershipEvent event) {
+                lost.add(event.getMember().getAddress().getPort());
+            }
+        };
+        return HazelcastMembership.join(
+                HazelcastMembership.configure(config).addListenerConfig(new ListenerConfig(losses)), tls, older);
     }
 
     private static <T> T done(Future<T> future) throws Exception {

@@ -90,15 +90,8 @@ class DirectMembershipTest {
         OlderNodes older = new OlderNodes(tls, listed);
         DirectMembership membership = new DirectMembership(
                 new NodeEndpoints(id, address, "bus " + id + " of " + address, tls.isOn()),
-                () -> HazelcastMembership.configure(
-                        new MembershipConfig(
-                                id,
-                                "a-test",
-                                address.host(),
-                                address.host(),
-                                address.membershipPort(),
-                                List.copyOf(members)),
-                        lost -> {}),
+                () -> HazelcastMembership.configure(new MembershipConfig(
+                        id, "a-test", address.host(), address.host(), address.membershipPort(), List.copyOf(members))),
                 tls,
                 older);
         VertxBuilder builder = Vertx.builder()

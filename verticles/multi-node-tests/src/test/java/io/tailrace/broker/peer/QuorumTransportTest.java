@@ -20,7 +20,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +36,6 @@ class QuorumTransportTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final BlockingQueue<Integer> ended = new LinkedBlockingQueue<>();
-    private final List<Integer> silent = new CopyOnWriteArrayList<>();
 
     @AfterEach
     void close() throws Exception {
@@ -58,7 +56,6 @@ class QuorumTransportTest {
         process.deployVerticle(peers).toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
         QuorumTransport transport = new QuorumTransport(peers, node -> Optional.empty());
         transport.onEnded(ended::add);
-        transport.onSilent(silent::add);
         return transport;
     }
 
@@ -69,7 +66,6 @@ class QuorumTransportTest {
         assertThatThrownBy(() -> transport.call(7, "127.0.0.1:" + port, Kind.APPEND_ENTRIES, new byte[1]))
                 .isInstanceOf(IOException.class);
         assertThat(ended.poll(60, TimeUnit.SECONDS)).isEqualTo(7);
-        assertThat(silent).isEmpty();
     }
 
     /** One that is started anew at another address is not found until its name leads there. */
@@ -90,7 +86,7 @@ class QuorumTransportTest {
 
     /** It may hang, or be cut off: whether its heartbeats still come is for others to judge. */
     @Test
-    void reportsANodeThatIsSilentToALeader() throws Exception {
+    void doesNotTakeASilentNodeForEnded() throws Exception {
         QuorumTransport transport = transport();
         try (ServerSocket hangs = new ServerSocket(0)) {
             String address = "127.0.0.1:" + hangs.getLocalPort();
@@ -99,7 +95,6 @@ class QuorumTransportTest {
             assertThatThrownBy(() -> transport.call(8, address, Kind.REQUEST_VOTE, new byte[1]))
                     .isInstanceOf(IOException.class);
         }
-        assertThat(silent).containsExactly(7);
         assertThat(ended).isEmpty();
     }
 
@@ -115,7 +110,6 @@ class QuorumTransportTest {
         byte[] response = transport().call(7, "127.0.0.1:" + port, Kind.APPEND_ENTRIES, new byte[1 << 20]);
 
         assertThat(response).containsExactly(1);
-        assertThat(silent).isEmpty();
     }
 
     /** As when its process ends: its incoming and outgoing connections close, and its port stops listening. */

@@ -286,6 +286,7 @@ final class LeaderFetcher {
                         outcome = answers(request, positions, fetched, answers);
                         idle = outcome != CopySession.Outcome.UNKNOWN && isEmptyResponse(fetched);
                     } else {
+                        deps.metadata().requestFailed(leaderId);
                         LOG.debug(
                                 "leader={}: no answer: {}",
                                 leaderId,

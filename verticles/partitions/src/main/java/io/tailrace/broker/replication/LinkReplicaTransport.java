@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
-import io.netty.handler.ssl.SslHandler;
 import io.tailrace.broker.net.Channels;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerVerticle;
@@ -100,31 +96,7 @@ public final class LinkReplicaTransport implements ReplicaTransport {
                     ChannelFuture unused = stream.close();
                     return;
                 }
-                move(stream, loops.apply(lane), moved -> acceptor.accept(moved, lane));
-            });
-        }
-
-        /** Moves a new stream to another event loop. Vert.x's handlers cannot move, so they are removed. */
-        private static void move(ChannelHandlerContext stream, EventLoop loop, Consumer<ChannelHandlerContext> next) {
-            Channel channel = stream.channel();
-            if (channel.eventLoop().equals(loop)) {
-                next.accept(stream);
-                return;
-            }
-            channel.config().setAutoRead(false);
-            // The cluster port's response is flushed when the current read ends.
-            channel.eventLoop().execute(() -> {
-                ChannelPipeline pipeline = channel.pipeline();
-                pipeline.toMap().values().stream()
-                        .filter(it -> !(it instanceof SslHandler))
-                        .forEach(pipeline::remove);
-                Channels.move(channel, loop, () -> {
-                    if (channel.isActive()) {
-                        next.accept(pipeline.addLast(new ChannelInboundHandlerAdapter())
-                                .lastContext());
-                        channel.config().setAutoRead(true);
-                    }
-                });
+                Channels.moveStream(stream, loops.apply(lane), moved -> acceptor.accept(moved, lane));
             });
         }
 

@@ -1,37 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.membership;
 
-import com.hazelcast.cluster.Member;
-import com.hazelcast.cluster.MembershipEvent;
-import com.hazelcast.cluster.MembershipListener;
 import com.hazelcast.config.AdvancedNetworkConfig;
 import com.hazelcast.config.CRDTReplicationConfig;
 import com.hazelcast.config.Config;
 import com.hazelcast.config.JavaSerializationFilterConfig;
 import com.hazelcast.config.JoinConfig;
-import com.hazelcast.config.ListenerConfig;
 import com.hazelcast.config.MultiMapConfig;
 import com.hazelcast.config.ServerSocketEndpointConfig;
 import com.hazelcast.core.HazelcastInstance;
-import com.hazelcast.core.HazelcastInstanceNotActiveException;
 import com.hazelcast.instance.impl.HazelcastInstanceFactory;
-import com.hazelcast.internal.cluster.impl.ClusterServiceImpl;
 import com.hazelcast.spi.properties.ClusterProperty;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.OlderNodes;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.function.IntConsumer;
-import java.util.function.Predicate;
 
 /**
  * Configures Hazelcast in code. It reads no file, and all features except membership are off. The community edition has
  * neither TLS nor authentication: {@link EncryptedMembers} lets only nodes reach it.
  *
  * <p>Hazelcast reports a dead member after half a second, because its connections break, and a hung one after
- * {@link #SUSPECT_TIMEOUT_S}. Both reports are only hints. Its heartbeats also count in the detection of silent nodes:
- * a node whose pings are late, but whose heartbeats arrive, is not replaced at once ({@link #silenceMs}).
+ * {@link #SUSPECT_TIMEOUT_S}. Both reports are only hints.
  */
 public final class HazelcastMembership {
 
@@ -44,9 +35,10 @@ public final class HazelcastMembership {
     /** If the oldest member hangs, a joining node must wait until the others have removed it. */
     private static final int JOIN_TIMEOUT_S = 60;
 
-    /** The shortest interval that Hazelcast supports. Each heartbeat wakes six threads of the receiving member. */
-    private static final int HEARTBEAT_S = 1;
+    /** Each heartbeat wakes six threads of the receiving member. */
+    private static final int HEARTBEAT_S = 5;
 
+    /** Nodes before 0.6.0 read the id of a lost member from this attribute. */
     private static final String NODE = "tailrace.node";
 
     /** Earlier releases send a heartbeat every 2 s to members without this attribute. */
@@ -59,11 +51,7 @@ public final class HazelcastMembership {
 
     private HazelcastMembership() {}
 
-    /**
-     * @param lost receives the id of each node that has left or is suspected; it runs on a Hazelcast thread and must
-     *     not block
-     */
-    public static Config configure(MembershipConfig membership, IntConsumer lost) {
+    public static Config configure(MembershipConfig membership) {
         Config config = new Config();
         config.setClusterName(membership.clusterName());
         config.setInstanceName("tailrace-" + membership.nodeId() + "-" + membership.port());
@@ -85,7 +73,6 @@ public final class HazelcastMembership {
         config.getMapConfig("__vertx.nodeInfo").setBackupCount(1);
         config.getMapConfig("__vertx.haInfo").setBackupCount(1);
         filter(config);
-        config.addListenerConfig(new ListenerConfig(new Losses(lost)));
         return config;
     }
 
@@ -93,23 +80,6 @@ public final class HazelcastMembership {
     public static HazelcastInstance join(Config config, NodeTls tls, OlderNodes older) {
         MemberContext context = tls.isOn() ? new EncryptedMembers(tls, older) : new MemberContext();
         return HazelcastInstanceFactory.newHazelcastInstance(config, config.getInstanceName(), context);
-    }
-
-    /** Returns the age of a member's last heartbeat, or Long.MAX_VALUE if there is no such member. Non-blocking. */
-    public static long silenceMs(HazelcastInstance instance, Predicate<Member> isWanted) {
-        try {
-            if (instance.getCluster() instanceof ClusterServiceImpl cluster) {
-                for (Member member : cluster.getMembers()) {
-                    if (isWanted.test(member)) {
-                        return cluster.getClusterTime()
-                                - cluster.getClusterHeartbeatManager().getLastHeartbeatTime(member);
-                    }
-                }
-            }
-            return Long.MAX_VALUE;
-        } catch (HazelcastInstanceNotActiveException left) {
-            return Long.MAX_VALUE;
-        }
     }
 
     private static void properties(MembershipConfig membership, Config config) {
@@ -195,21 +165,5 @@ public final class HazelcastMembership {
                         "[Ljava.util.",
                         "[Lcom.hazelcast");
         config.getSerializationConfig().setJavaSerializationFilterConfig(filter);
-    }
-
-    private record Losses(IntConsumer lost) implements MembershipListener {
-        @Override
-        public void memberAdded(MembershipEvent event) {
-            // Nothing to do: a new node registers with the controller itself.
-        }
-
-        @Override
-        public void memberRemoved(MembershipEvent event) {
-            Member member = event.getMember();
-            String node = member.getAttribute(NODE);
-            if (node != null) {
-                lost.accept(Integer.parseInt(node));
-            }
-        }
     }
 }

@@ -243,16 +243,6 @@ public final class DirectMembership implements ClusterManager {
                 || to.getAddress() != null && host.equals(to.getAddress().getHostAddress());
     }
 
-    /** Returns the age of a node's last Hazelcast heartbeat, or Long.MAX_VALUE if it is no member. Thread-safe. */
-    public long silenceMs(int nodeId) {
-        HazelcastMember joined = keeper.member();
-        NodeEndpoints endpoints = endpointsByNode.get(nodeId);
-        return joined == null || endpoints == null
-                ? Long.MAX_VALUE
-                : HazelcastMembership.silenceMs(
-                        joined.getHazelcastInstance(), it -> endpoints.busId().equals(it.getAttribute(BUS_ID)));
-    }
-
     /** Returns the cluster port of a node, or empty if the node is unknown. Thread-safe. */
     public Optional<PeerAddress> addressOf(int nodeId) {
         return Optional.ofNullable(endpointsByNode.get(nodeId)).map(NodeEndpoints::address);

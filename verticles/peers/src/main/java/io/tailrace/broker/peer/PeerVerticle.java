@@ -62,6 +62,9 @@ public final class PeerVerticle extends VerticleBase {
     /** The request kind that turns a connection into one of several replication streams from a follower. */
     public static final int REPLICA_LANE = 15;
 
+    /** The request kind that turns a connection into a stream of pings. */
+    static final int PINGS = 16;
+
     /** The size of a response header: correlation id and status. */
     static final int ANSWER_HEAD_BYTES = 9;
 

@@ -38,7 +38,7 @@ public final class QuorumTransport implements PeerTransport {
 
     private static final long TIMEOUT_MS = 3_000;
 
-    /** The timeout of a leader's regular messages; a node that does not answer within it is suspected to hang. */
+    /** The timeout of a leader's regular messages. */
     private static final long APPEND_TIMEOUT_MS = 2_500;
 
     private static final long SNAPSHOT_TIMEOUT_MS = 15_000;
@@ -60,7 +60,6 @@ public final class QuorumTransport implements PeerTransport {
     private final Map<Integer, Integer> failures = new ConcurrentHashMap<>();
 
     private volatile IntConsumer ended = nobody -> {};
-    private volatile IntConsumer silent = nobody -> {};
 
     /**
      * @param moved returns the address that a node has announced; without one, the address from the Raft configuration
@@ -86,11 +85,6 @@ public final class QuorumTransport implements PeerTransport {
     /** @param listener receives the id of each node that its machine reports as ended; repeatedly while that lasts, on any thread */
     public void onEnded(IntConsumer listener) {
         ended = listener;
-    }
-
-    /** @param listener receives the id of a node each time that it misses the timeout of a leader's message; on a thread of Raft's */
-    public void onSilent(IntConsumer listener) {
-        silent = listener;
     }
 
     @Override
@@ -166,8 +160,6 @@ public final class QuorumTransport implements PeerTransport {
             failed(nodeId, to, e);
             if (PeerVerticle.isRefusal(e)) {
                 reportIfGone(to, nodeId);
-            } else if (kind == Kind.APPEND_ENTRIES && e.getCause() instanceof TimeoutException) {
-                silent.accept(nodeId);
             }
             throw new IOException("node " + nodeId + " does not answer", e.getCause());
         } catch (TimeoutException e) {

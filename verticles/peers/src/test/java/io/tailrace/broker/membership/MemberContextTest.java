@@ -26,8 +26,7 @@ final class MemberContextTest {
     void aMemberBindsOnlyItsAddressEvenIfNoInterfaceListsIt() throws IOException {
         int port = FreePorts.one();
         Config config = HazelcastMembership.configure(
-                new MembershipConfig(1, "bound", "127.0.0.11", "127.0.0.11", port, List.of("127.0.0.11:" + port)),
-                lost -> {});
+                new MembershipConfig(1, "bound", "127.0.0.11", "127.0.0.11", port, List.of("127.0.0.11:" + port)));
         HazelcastInstance member =
                 HazelcastInstanceFactory.newHazelcastInstance(config, config.getInstanceName(), new MemberContext());
         try (Socket client = new Socket("127.0.0.11", port);
@@ -43,8 +42,7 @@ final class MemberContextTest {
     void aMemberThatHasJoinedKnowsItsMaster() {
         int port = FreePorts.one();
         Config config = HazelcastMembership.configure(
-                new MembershipConfig(1, "joined", "127.0.0.1", "127.0.0.1", port, List.of("127.0.0.1:" + port)),
-                lost -> {});
+                new MembershipConfig(1, "joined", "127.0.0.1", "127.0.0.1", port, List.of("127.0.0.1:" + port)));
         HazelcastInstance member =
                 HazelcastInstanceFactory.newHazelcastInstance(config, config.getInstanceName(), new MemberContext());
         try {

@@ -21,8 +21,7 @@ class UnusedTasksTest {
     void nothingLooksTenTimesASecondForUnusedFutures() throws IOException {
         int port = FreePorts.one();
         HazelcastInstance member = Hazelcast.newHazelcastInstance(HazelcastMembership.configure(
-                new MembershipConfig(1, "unused", "127.0.0.1", "127.0.0.1", port, List.of("127.0.0.1:" + port)),
-                lost -> {}));
+                new MembershipConfig(1, "unused", "127.0.0.1", "127.0.0.1", port, List.of("127.0.0.1:" + port))));
         try {
             // While it runs it is not in the queue.
             await().atMost(TIMEOUT).until(() -> !UnusedTasks.scheduled(member).isEmpty());

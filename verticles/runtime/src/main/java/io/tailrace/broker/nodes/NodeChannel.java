@@ -123,6 +123,7 @@ public final class NodeChannel<Q, R> {
     private Future<R> send(int nodeId, Q request, long timeoutMs) {
         DeliveryOptions options = requests.options().setSendTimeout(Math.max(1, timeoutMs));
         return bus.ask(addresses.apply(nodeId), requests.encode(request), options)
+                .onFailure(failure -> metadata.requestFailed(nodeId))
                 .transform(reply -> reply.succeeded()
                         ? Future.succeededFuture(responses.decode(reply.result().body()))
                         : Future.failedFuture(translate(nodeId, reply.cause())));

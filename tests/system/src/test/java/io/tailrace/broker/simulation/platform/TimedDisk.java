@@ -27,6 +27,7 @@ public final class TimedDisk implements Disk {
     private long slowLatencyNanos;
     private long slowUntilNanos;
     private long busyUntilNanos;
+    private long stalledUntilNanos;
     private long syncsUntilStall = Long.MAX_VALUE;
     private boolean isHanging;
     private boolean blocksWrites;
@@ -62,8 +63,14 @@ public final class TimedDisk implements Disk {
         return () -> isHanging = false;
     }
 
+    /** Delays all syncs until a fixed time. Unlike with {@link #hang}, several disks can resume in any order. */
+    public void stall(long durationMs) {
+        stalledUntilNanos = scheduler.nowNanos() + TimeUnit.MILLISECONDS.toNanos(durationMs);
+        busyUntilNanos = Math.max(busyUntilNanos, stalledUntilNanos);
+    }
+
     public boolean isHanging() {
-        return isHanging;
+        return isHanging || scheduler.nowNanos() < stalledUntilNanos;
     }
 
     /** Returns the mean time of a small sync now, without the wait for earlier ones. */
