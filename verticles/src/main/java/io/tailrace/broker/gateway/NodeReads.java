@@ -11,6 +11,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.log.Later;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.ReadLink;
+import io.tailrace.gateway.log.ReadMessages.Message;
 import io.tailrace.gateway.log.ReadMessages.Request;
 import io.tailrace.gateway.log.ReadMessages.Response;
 import io.tailrace.gateway.log.ReadServer;
@@ -21,17 +22,19 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
-import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,12 +53,15 @@ public final class NodeReads {
     private final Bus bus;
     private final MetadataView metadata;
     private final ContextInternal loop;
-    private final NodeChannel<Request, Response> channel;
     private final Map<Integer, ReadLink> links = new ConcurrentHashMap<>();
     private final Map<Integer, Long> unservedUntilMs = new ConcurrentHashMap<>();
 
-    /** Only the loop uses it. */
-    private Supplier<Future<Void>> stop = Future::succeededFuture;
+    private volatile @Nullable NodeChannel<Message, Message> channel;
+
+    /** Null unless this node serves. Only the loop uses these two. */
+    private @Nullable ReadServer server;
+
+    private @Nullable WorkerExecutor workers;
 
     public NodeReads(Vertx vertx, int nodeId, Bus bus, MetadataView metadata) {
         this.vertx = (VertxInternal) vertx;
@@ -63,25 +69,36 @@ public final class NodeReads {
         this.bus = bus;
         this.metadata = metadata;
         this.loop = this.vertx.createEventLoopContext();
-        this.channel = NodeChannel.withBuffers(vertx, metadata, Addresses::reads, Request.class, Response.class);
     }
 
     /** Starts to serve the gateways of other nodes. */
     public void serve(RecentReads recent) {
         loop.runOnContext(here -> {
             Runtime runtime = Runtime.getRuntime();
-            WorkerExecutor workers = new Workers(vertx.createSharedWorkerExecutor(
+            workers = new Workers(vertx.createSharedWorkerExecutor(
                     "tailrace-gateway-reads", Math.clamp(runtime.availableProcessors(), 2, MAX_WORKERS)));
-            ReadServer server = new ReadServer(
+            server = new ReadServer(
                     new OwnShards(bus), recent, metadata, workers, Later.on(loop), runtime.maxMemory() / 32);
-            MessageConsumer<?> consumer = channel.serve(nodeId, server::serve);
-            stop = () -> consumer.unregister().andThen(done -> server.close()).eventually(workers::close);
+            // A node drops a request without a receiver, but rejects an unknown codec at once.
+            NodeChannel<Message, Message> opened =
+                    NodeChannel.withCodec(vertx, metadata, Addresses::reads, Message.class, "tailrace.reads");
+            opened.serve(nodeId, this::answer);
+            channel = opened;
         });
     }
 
+    private Future<Response> answer(Message request) {
+        return server == null ? Future.succeededFuture(Response.LOST) : server.serve((Request) request);
+    }
+
+    /** Ends all sessions, and rejects new ones. */
     public Future<Void> close() {
         Promise<Void> closed = vertx.promise();
-        loop.runOnContext(here -> stop.get().onComplete(closed));
+        loop.runOnContext(here -> {
+            Optional.ofNullable(server).ifPresent(ReadServer::close);
+            server = null;
+            (workers == null ? Future.<Void>succeededFuture() : workers.close()).onComplete(closed);
+        });
         return closed.future();
     }
 
@@ -91,7 +108,7 @@ public final class NodeReads {
      * @param single runs it as a call of its own, for a node that is starting, stopping or older than 0.6.0
      */
     <T> Future<T> ask(int node, Function<ReadLink, Future<T>> linked, Supplier<Future<T>> single) {
-        if (SteadyClock.nowMs() < unservedUntilMs.getOrDefault(node, Long.MIN_VALUE)) {
+        if (channel == null || SteadyClock.nowMs() < unservedUntilMs.getOrDefault(node, Long.MIN_VALUE)) {
             return single.get();
         }
         Promise<T> result = vertx.promise();
@@ -114,7 +131,9 @@ public final class NodeReads {
     }
 
     private ReadLink link(int node) {
-        return new ReadLink(nodeId, Later.on(loop), request -> channel.ask(node, request, ReadLink.TIMEOUT_MS));
+        return new ReadLink(nodeId, Later.on(loop), request -> Objects.requireNonNull(channel)
+                .ask(node, request, ReadLink.TIMEOUT_MS)
+                .map(Response.class::cast));
     }
 
     private record OwnShards(Bus bus) implements LogShards {

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
@@ -127,9 +128,12 @@ final class TailraceServer implements PushServer {
 
         private final Subscriber subscriber;
         private final String hello;
-        private final Map<Integer, String> positions = new HashMap<>();
+        private final Map<Integer, String> positions = new TreeMap<>();
         private final BitSet livePartitions = new BitSet();
         private int usedCredit;
+
+        /** True once a welcome has named the feature. The first subscription does not wait for that. */
+        private boolean isCompact;
 
         GatewayProtocol(Subscriber subscriber) {
             this.subscriber = subscriber;
@@ -156,6 +160,9 @@ final class TailraceServer implements PushServer {
             if (hasKeyPartitions) {
                 fields += ",\"keyPartitions\":" + partitions;
             }
+            if (isCompact) {
+                fields += ",\"compact\":true";
+            }
             if (!positions.isEmpty()) {
                 fields += ",\"from\":{\"tokens\":[\"" + String.join("\",\"", positions.values()) + "\"]}";
             }
@@ -168,6 +175,8 @@ final class TailraceServer implements PushServer {
             switch (Fields.string(frame, "\"type\":\"", 0)) {
                 case "data" -> onData(frame);
                 case "subbed", "position" -> keepPositions(frame);
+                case "welcome" -> isCompact = frame.contains("\"compact\"");
+                case "live" -> onLive(frame);
                 case "state" -> onState(frame);
                 case "err", "gap" -> subscriber.onFailure(frame);
                 default -> {}
@@ -184,6 +193,11 @@ final class TailraceServer implements PushServer {
         }
 
         private void keepPositions(String frame) {
+            if (frame.contains("\"positions\":{}") && frame.contains(TOKEN)) {
+                positions.clear();
+                positions.put(-1, Fields.string(frame, TOKEN, 0)); // comes first, because later tokens override it
+                return;
+            }
             for (int partition = 0; partition < partitions; partition++) {
                 int at = frame.indexOf("\"" + partition + "\":{");
                 if (at >= 0) {
@@ -192,9 +206,20 @@ final class TailraceServer implements PushServer {
             }
         }
 
-        /** The subscription counts only when the node has read all its partitions to their ends. */
+        private void onLive(String frame) {
+            for (String partition :
+                    frame.substring(frame.indexOf('[') + 1, frame.indexOf(']')).split(",", -1)) {
+                setLive(Integer.parseInt(partition), true);
+            }
+        }
+
         private void onState(String frame) {
-            livePartitions.set(Fields.number(frame, PARTITION), frame.contains("\"live\""));
+            setLive(Fields.number(frame, PARTITION), frame.contains("\"live\""));
+        }
+
+        /** The subscription counts only when the node has read all its partitions to their ends. */
+        private void setLive(int partition, boolean isLive) {
+            livePartitions.set(partition, isLive);
             if (livePartitions.cardinality() == (hasKeyPartitions ? 1 : partitions)) {
                 subscriber.onSubscribed();
             }

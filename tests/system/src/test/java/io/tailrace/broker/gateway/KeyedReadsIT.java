@@ -66,6 +66,7 @@ final class KeyedReadsIT {
                     page.awaitValues(written.size());
                 }
                 assertThat(page.values).containsExactlyInAnyOrderElementsOf(written);
+                assertThat(cluster.printed(2)).noneMatch(line -> line.contains("tailrace.reads"));
             }
         }
     }

@@ -24,6 +24,8 @@ public final class ReadMessages {
 
     private ReadMessages() {}
 
+    public sealed interface Message {}
+
     /**
      * Adds tasks to a session, and polls for the results of all its tasks. It also ends the previous poll.
      *
@@ -31,17 +33,13 @@ public final class ReadMessages {
      * @param closedKeySets the key sets that no task uses any longer
      */
     public record Request(
-            int nodeId,
-            long session,
-            long sequence,
-            List<KeyUpdate> keys,
-            List<Long> closedKeySets,
-            List<Task> tasks) {}
+            int nodeId, long session, long sequence, List<KeyUpdate> keys, List<Long> closedKeySets, List<Task> tasks)
+            implements Message {}
 
     /** @param isLost true if the session has ended, and its tasks will have no results */
-    public record Response(boolean isLost, List<Result> results) {
+    public record Response(boolean isLost, List<Result> results) implements Message {
 
-        static final Response LOST = new Response(true, List.of());
+        public static final Response LOST = new Response(true, List.of());
     }
 
     /**

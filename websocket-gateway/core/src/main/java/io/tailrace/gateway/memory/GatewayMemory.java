@@ -32,7 +32,7 @@ public final class GatewayMemory {
     /** Once half of the state's limit is in use, one end user may have that limit divided by this number. */
     private static final int USER_DIVISOR = 16;
 
-    private static final int SUBSCRIPTION_BYTES = 500;
+    private static final int SUBSCRIPTION_BYTES = 800;
     private static final int PARTITION_BYTES = 250;
 
     /** What memory is used for. {@link #READS} and {@link #QUEUES} are buffers, and the others are state. */

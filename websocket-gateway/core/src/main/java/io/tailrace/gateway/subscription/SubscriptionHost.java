@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SubscriptionHost implements TailMember, Delivery {
 
-    private static final long RETRY_MS = 100;
+    private static final long RETRY_MS = 20;
     private static final long MAX_RETRY_MS = 5_000;
 
     /** When slow clients hold all the memory for records, the subscription checks again after this time. */
@@ -67,9 +67,10 @@ public final class SubscriptionHost implements TailMember, Delivery {
     /** Null while the shared reads need not look for this subscriber's records. */
     private @Nullable Membership membership;
 
-    /** The number of partitions that the subscription has or may be assigned, and that {@link #memory} is charged for. */
+    /** The number of partitions that the subscription has, or may be assigned. */
     private int subscribedPartitions;
 
+    /** The number of partitions that {@link #memory} was last resized for. */
     private int chargedPartitions;
 
     private boolean running;

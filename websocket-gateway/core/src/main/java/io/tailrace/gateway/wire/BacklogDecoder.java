@@ -103,8 +103,11 @@ public final class BacklogDecoder {
         }
         BacklogDecoder decoder = new BacklogDecoder(partition, from);
         for (Reader reader : readers) {
-            if (excerpts.stream().anyMatch(excerpt -> excerpt.holds(reader.from))) {
-                decoder.add(new Sink(reader));
+            for (Excerpt excerpt : excerpts) {
+                if (excerpt.holds(reader.from)) {
+                    decoder.add(new Sink(reader));
+                    break;
+                }
             }
         }
         return decoder.decode(excerpts);

@@ -15,7 +15,7 @@ public final class KeyHashes {
     private static final int MAX_PREFIX_BYTES = Long.SIZE - 1;
 
     private static final int FREE = 0;
-    private static final long FNV_BASIS = 0xcbf29ce484222325L;
+    private static final long SEED = 0xcbf29ce484222325L;
     private static final long MULTIPLIER = 0x9e3779b97f4a7c15L;
 
     /** An open-addressing table, at most half full. */
@@ -42,7 +42,7 @@ public final class KeyHashes {
     }
 
     private static int hash(ByteBuffer key, int length, boolean isPrefix) {
-        long state = isPrefix ? ~FNV_BASIS : FNV_BASIS;
+        long state = isPrefix ? ~SEED : SEED;
         for (int i = 0; i < length; i++) {
             state = (state ^ key.get(key.position() + i)) * MULTIPLIER;
         }
