@@ -13,6 +13,8 @@ class AddressesTest {
         assertThat(List.of(
                         Addresses.controller(12),
                         Addresses.gateway(12),
+                        Addresses.reads(12),
+                        Addresses.lookups(12),
                         Addresses.presence(12),
                         Addresses.signals(12),
                         Addresses.polling(12),
