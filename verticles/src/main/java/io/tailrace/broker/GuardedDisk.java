@@ -1,32 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.broker.time.DescriptorShortage;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
 import io.tailrace.log.recovery.DurableFile;
 import io.tailrace.log.recovery.TruncationNote;
-import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a lack of file descriptors or inodes from taking a log directory offline. An operation waits for a descriptor.
  * While an {@link InodeReserve} is exhausted, only essential files are created, and others fail as on a full disk.
  */
 final class GuardedDisk implements Disk {
-
-    private static final Logger LOG = LoggerFactory.getLogger(GuardedDisk.class);
-    private static final long RETRY_MS = 20;
-
-    /** The wait ends after 30 s, because the waiting thread itself may hold the descriptors. */
-    private static final int MAX_ATTEMPTS = 1_500;
 
     private final Disk disk;
     private final List<InodeReserve> reserves;
@@ -38,7 +28,7 @@ final class GuardedDisk implements Disk {
 
     @Override
     public DiskFile open(Path file, OpenMode mode) {
-        Supplier<DiskFile> open = () -> withDescriptor(() -> disk.open(file, mode));
+        Supplier<DiskFile> open = () -> DescriptorShortage.retry(() -> disk.open(file, mode));
         return mode == OpenMode.READ || mode == OpenMode.WRITE ? open.get() : withInode(file, open);
     }
 
@@ -53,7 +43,7 @@ final class GuardedDisk implements Disk {
     /** Only the opening of the directory can lack a descriptor, so no failed sync is repeated. */
     @Override
     public void syncDirectory(Path directory) {
-        withDescriptor(() -> {
+        DescriptorShortage.retry(() -> {
             disk.syncDirectory(directory);
             return directory;
         });
@@ -61,28 +51,7 @@ final class GuardedDisk implements Disk {
 
     @Override
     public List<String> list(Path directory) {
-        return withDescriptor(() -> disk.list(directory));
-    }
-
-    private static <T> T withDescriptor(Supplier<T> operation) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return operation.get();
-            } catch (StorageException e) {
-                if (!lacksDescriptor(e) || attempt == MAX_ATTEMPTS) {
-                    throw e;
-                }
-                if (attempt == 1) {
-                    LOG.warn("{}; retrying. Raise the limit with ulimit -n, or LimitNOFILE of systemd", e.getMessage());
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
-            }
-        }
-    }
-
-    static boolean lacksDescriptor(StorageException failure) {
-        return failure.getCause() instanceof FileSystemException cause
-                && String.valueOf(cause.getReason()).startsWith("Too many open files");
+        return DescriptorShortage.retry(() -> disk.list(directory));
     }
 
     private <T> T withInode(Path path, Supplier<T> create) {
@@ -139,7 +108,7 @@ final class GuardedDisk implements Disk {
 
     @Override
     public boolean isShared(Path file) {
-        return withDescriptor(() -> disk.isShared(file));
+        return DescriptorShortage.retry(() -> disk.isShared(file));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.tailrace.broker.health.HealthQueries;
 import io.tailrace.broker.health.HealthSources;
 import io.tailrace.broker.net.DescriptorReserve;
 import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.broker.time.ThreadShortage;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.gateway.http.NotReadyException;
@@ -99,6 +100,7 @@ final class HealthDeployment implements HealthSources {
     private Future<?> start(DiskSpace disks) {
         space = disks;
         watch(ProblemCode.DISK_FULL, disks::shortages);
+        watch(ProblemCode.OVERLOADED, ThreadShortage::problems);
         watch(ProblemCode.CLIENTS_REFUSED, DescriptorReserve.ofThisProcess()::problems);
         watch(ProblemCode.CLIENTS_REFUSED, GatewayMemory.ofThisProcess()::problems);
         int nodeId = config.node().id();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.broker.time.DescriptorShortage;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.StorageException;
@@ -66,7 +67,7 @@ final class InodeReserve {
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.NO_SPACE) {
                 release();
-            } else if (GuardedDisk.lacksDescriptor(e)) {
+            } else if (DescriptorShortage.isCauseOf(e)) {
                 shrinkTo(0);
             } else {
                 // Windows keeps the name of an open file. A failed disk is reported by the logs on it.

@@ -10,15 +10,17 @@ import io.tailrace.broker.peer.DirectMembership;
 import io.tailrace.broker.peer.NodeEndpoints;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
+import io.tailrace.broker.time.Workers;
+import io.tailrace.broker.trust.AcceptingTransport;
 import io.tailrace.broker.trust.BusTransport;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.OlderNodes;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxBuilder;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.EventBusOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.internal.VertxBootstrap;
 import io.vertx.core.transport.Transport;
 import java.util.Optional;
 import java.util.UUID;
@@ -50,9 +52,17 @@ final class VertxSettings {
     private VertxSettings() {}
 
     static Vertx create(BrokerConfig node) {
-        VertxBuilder builder = Vertx.builder().with(options());
-        ProxiedHttp.wrap(Optional.empty(), node).ifPresent(builder::withTransport);
-        return builder.build();
+        return bootstrap(options(), ProxiedHttp.wrap(Optional.empty(), node))
+                .init()
+                .vertx();
+    }
+
+    /** The public builder of Vert.x cannot replace the worker pools, which lose tasks if the system refuses a thread. */
+    private static VertxBootstrap bootstrap(VertxOptions options, Optional<Transport> transport) {
+        return VertxBootstrap.create()
+                .options(options)
+                .transport(transport.orElseGet(AcceptingTransport::best).implementation())
+                .executorServiceFactory((factory, threads, maxThreads) -> Workers.fixed(maxThreads, factory));
     }
 
     /**
@@ -90,12 +100,13 @@ final class VertxSettings {
                 membership,
                 tls,
                 older);
-        VertxBuilder builder = Vertx.builder().with(options).withClusterManager(member);
         Optional<Transport> bus = tls.isOn()
                 ? Optional.of(new BusTransport(tls, older, bound.busPort(), member::isEncryptedBus))
                 : Optional.empty();
-        ProxiedHttp.wrap(bus, node).ifPresent(builder::withTransport);
-        return builder.buildClustered();
+        return bootstrap(options, ProxiedHttp.wrap(bus, node))
+                .clusterManager(member)
+                .init()
+                .clusteredVertx();
     }
 
     private static VertxOptions options() {

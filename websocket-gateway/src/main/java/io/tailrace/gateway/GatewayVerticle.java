@@ -15,6 +15,7 @@ import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
 import io.tailrace.gateway.subscription.EventLoopServices;
 import io.tailrace.gateway.subscription.Growth;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
@@ -86,7 +87,10 @@ public final class GatewayVerticle extends VerticleBase {
                 deps.node(),
                 pool,
                 deps.users()));
-        vertx.setPeriodic(SAMPLE_MS, turn -> admin.sampler().tick());
+        vertx.setPeriodic(SAMPLE_MS, turn -> {
+            admin.sampler().tick();
+            deps.sessions().sweep(SteadyClock.nowMs());
+        });
         Listener.Rules rules = new Listener.Rules(
                 config.nodeId(),
                 config.allowedOrigins(),

@@ -27,6 +27,7 @@ public final class LongestFirst implements ClassOrderer {
             "ClusterSlipsIT",
             "SlipsIT",
             "EverythingIT",
+            "OverloadIT",
             "ShareMeasuresIT",
             "TieredStorageIT",
             "ClockStepsIT",

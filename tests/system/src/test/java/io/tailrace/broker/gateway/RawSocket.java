@@ -2,6 +2,7 @@
 package io.tailrace.broker.gateway;
 
 import io.vertx.core.json.JsonObject;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -24,6 +25,7 @@ final class RawSocket implements AutoCloseable {
     static final int BINARY = 2;
     static final int CLOSE = 8;
     static final int PING = 9;
+    static final int PONG = 10;
 
     private static final int TIMEOUT_MS = 60_000;
     private static final int OPCODE = 0xF;
@@ -54,10 +56,14 @@ final class RawSocket implements AutoCloseable {
 
     /** @param headers lines of the request, besides those that must be */
     RawSocket(int port, String... headers) throws IOException {
-        socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        this(new Socket(InetAddress.getLoopbackAddress(), port), headers);
+    }
+
+    RawSocket(Socket connected, String... headers) throws IOException {
+        socket = connected;
         socket.setSoTimeout(TIMEOUT_MS);
-        in = new DataInputStream(socket.getInputStream());
-        String request = "GET /v1/socket HTTP/1.1\r\nHost: localhost:" + port
+        in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), 1_024));
+        String request = "GET /v1/socket HTTP/1.1\r\nHost: localhost:" + socket.getPort()
                 + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
                 + "Sec-WebSocket-Key: AAECAwQFBgcICQoLDA0ODw==\r\n"
                 + String.join(
@@ -86,7 +92,7 @@ final class RawSocket implements AutoCloseable {
     }
 
     /** With a mask of zeros, which is one. */
-    void send(int first, byte[] payload) throws IOException {
+    synchronized void send(int first, byte[] payload) throws IOException {
         ByteBuffer frame = ByteBuffer.allocate(payload.length + 14).put((byte) first);
         if (payload.length <= 125) {
             frame.put((byte) (0x80 | payload.length));

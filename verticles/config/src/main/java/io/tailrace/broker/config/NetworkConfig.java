@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.netty.util.internal.PlatformDependent;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.HashMap;
@@ -46,7 +47,7 @@ public record NetworkConfig(
             -1,
             "bytes",
             "Maximum bytes of queued and running requests, over all connections. Above it, the node stops reading sockets."
-                    + " -1 means the default.");
+                    + " The default, or -1, takes at most a third of the JVM's buffers.");
     static final Key<Integer> CONNECTION_REQUESTS = Key.integer(
             "connection.max.requests",
             64,
@@ -145,10 +146,11 @@ public record NetworkConfig(
             settings.get(listener, CREATION_RATE); // only checks it: the quotas read it for each connection
         }
         long queued = settings.get(QUEUED_MAX);
+        long usual = Long.parseLong(QUEUED_MAX.fallback());
         long idleMs = settings.get(IDLE);
         return new NetworkConfig(
                 settings.get(REQUEST_MAX),
-                queued > 0 ? queued : Long.parseLong(QUEUED_MAX.fallback()),
+                queued > 0 && queued != usual ? queued : Math.min(usual, PlatformDependent.maxDirectMemory() / 3),
                 settings.get(CONNECTION_REQUESTS),
                 settings.get(MAX_CONNECTIONS),
                 Map.copyOf(ofListeners),

@@ -2,6 +2,7 @@
 package io.tailrace.broker.quorum;
 
 import io.tailrace.broker.quorum.QuorumConfig.Voter;
+import io.tailrace.broker.time.DescriptorShortage;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.log.disk.SyncedFile;
@@ -99,7 +100,8 @@ final class QuorumStateMachine extends BaseStateMachine {
         if (snapshot == null) {
             return;
         }
-        byte[] bytes = Files.readAllBytes(snapshot.getFile().getPath());
+        byte[] bytes = DescriptorShortage.retry(
+                () -> Files.readAllBytes(snapshot.getFile().getPath()));
         listener.onRestored(new LogPosition(snapshot.getTerm(), snapshot.getIndex()), bytes);
         setLastAppliedTermIndex(snapshot.getTermIndex());
     }

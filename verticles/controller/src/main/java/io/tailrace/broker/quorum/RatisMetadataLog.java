@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.quorum;
 
+import io.tailrace.broker.time.ThreadShortage;
+import io.tailrace.broker.time.Workers;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.QuorumView;
 import java.io.IOException;
@@ -19,7 +21,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -109,10 +110,12 @@ public final class RatisMetadataLog implements MetadataLog {
     public RatisMetadataLog(QuorumConfig config, PeerTransport transport) {
         this.config = config;
         this.transport = transport;
-        this.caller = Executors.newSingleThreadExecutor(Thread.ofPlatform()
-                .name("tailrace-metadata-log-" + config.self().nodeId())
-                .daemon()
-                .factory());
+        this.caller = Workers.fixed(
+                1,
+                Thread.ofPlatform()
+                        .name("tailrace-metadata-log-" + config.self().nodeId())
+                        .daemon()
+                        .factory());
         this.groupId = RaftGroupId.valueOf(StoredLog.groupId(config.clusterId()));
     }
 
@@ -269,7 +272,11 @@ public final class RatisMetadataLog implements MetadataLog {
         RaftServer running = server;
         if (running != null && open && running.getServerRpc() instanceof QuorumRpc rpc) {
             // Not a virtual thread: Ratis writes its vote while it holds a monitor.
-            Thread.ofPlatform().name("tailrace-election").daemon().start(() -> rpc.replaceLeader(nodeId));
+            Thread election =
+                    Thread.ofPlatform().name("tailrace-election").daemon().unstarted(() -> rpc.replaceLeader(nodeId));
+            if (!ThreadShortage.isActive()) { // a node without threads could not lead
+                ThreadShortage.start(election::start);
+            }
         }
     }
 

@@ -58,6 +58,14 @@ final class RatisSettings {
         // A long pause of the machine must not close the log permanently. Losing leadership is enough.
         RaftServerConfigKeys.setCloseThreshold(it, TimeDuration.valueOf(3650, TimeUnit.DAYS));
 
+        // A follower keeps its threads, because an append that gets none fails all later ones. One appends, and one
+        // responds.
+        RaftServerConfigKeys.ThreadPool.setServerCached(it, false);
+        RaftServerConfigKeys.ThreadPool.setServerSize(it, 2);
+        // All appends come from one thread, which waits for this one.
+        RaftServerConfigKeys.ThreadPool.setClientCached(it, false);
+        RaftServerConfigKeys.ThreadPool.setClientSize(it, 1);
+
         // A leader sends a heartbeat every half of the minimum timeout.
         RaftServerConfigKeys.Rpc.setTimeoutMin(it, ms(config.silenceMs()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(it, ms(config.silenceMs() + JITTER_MS));

@@ -117,8 +117,8 @@ public final class QuorumTransport implements PeerTransport {
     private void execute(Runnable task) {
         try {
             threads.execute(task);
-        } catch (RejectedExecutionException stopping) {
-            LOG.debug("the search for a lost leader has stopped", stopping);
+        } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+            LOG.debug("the search for a lost leader has stopped", noThread);
         }
     }
 
@@ -134,6 +134,8 @@ public final class QuorumTransport implements PeerTransport {
             });
         } catch (RejectedExecutionException e) {
             answer.fail(MAX_THREADS + " requests to the metadata log wait on this node, or it stops");
+        } catch (OutOfMemoryError noThread) {
+            answer.fail(noThread); // the sender retries
         }
         return answer.future();
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.session.PublishWindow;
 import io.tailrace.protocol.HeapBudgetException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -32,10 +34,13 @@ public final class HttpMemory {
             new HttpMemory(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16), 10_000);
 
     /**
-     * A request whose Content-Length has fewer digits than this, so below 100,000 bytes, is read without a memory
-     * reservation. Such a body takes less memory than its connection.
+     * A request whose Content-Length has fewer digits than this, so below 100,000 bytes, does not wait for
+     * memory. It is charged to {@link GatewayMemory}, or rejected.
      */
     private static final int FEW_DIGITS = 6;
+
+    /** The charge of a connection covers a body of this size. */
+    private static final int FREE_BODY_BYTES = 1_000;
 
     private static final int MANY_DIGITS = 18;
 
@@ -94,7 +99,7 @@ public final class HttpMemory {
     public static void takeForLargeBody(RoutingContext ctx, long maxBytes) {
         String length = ctx.request().getHeader("content-length");
         if (length != null && length.length() < FEW_DIGITS) {
-            ctx.next();
+            takeForSmallBody(ctx, Long.parseLong(length));
             return;
         }
         long bytes = length == null || length.length() > MANY_DIGITS ? MAX_BODY_BYTES : Long.parseLong(length);
@@ -122,6 +127,22 @@ public final class HttpMemory {
                     ctx.next();
                 })
                 .onFailure(ctx::fail);
+    }
+
+    private static void takeForSmallBody(RoutingContext ctx, long length) {
+        // If the client has left, a new end handler would never run.
+        if (length > FREE_BODY_BYTES && !ctx.response().closed()) {
+            long bytes = PublishWindow.heapBytes(1, length);
+            GatewayMemory.Reservation memory =
+                    GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.PUBLISHES, "", 0);
+            if (!memory.admitsPublish(bytes, 0)) {
+                ctx.fail(new HeapBudgetException());
+                return;
+            }
+            memory.resize(bytes);
+            ctx.addEndHandler(any -> memory.close());
+        }
+        ctx.next();
     }
 
     /** Reserves memory. Completes on the context when it is available, or fails with {@link HeapBudgetException} after a timeout. */

@@ -35,12 +35,16 @@ public final class GatewayMemory {
     private static final int SUBSCRIPTION_BYTES = 800;
     private static final int PARTITION_BYTES = 250;
 
+    /** A client whose unacknowledged records take no more heap than this can still publish at a full node. */
+    private static final int SMALL_PUBLISH_BYTES = 32 * 1024;
+
     /** What memory is used for. {@link #READS} and {@link #QUEUES} are buffers, and the others are state. */
     public enum Use {
         CONNECTIONS,
         SUBSCRIPTIONS,
         TABLES,
         PRESENCE,
+        PUBLISHES,
         READS,
         QUEUES
     }
@@ -98,6 +102,17 @@ public final class GatewayMemory {
             }
             resize(newBytes);
             return true;
+        }
+
+        /**
+         * Returns true if there is room for a published record, which the caller must then charge. Otherwise it counts a refusal.
+         *
+         * @param pendingBytes the heap of the client's other unacknowledged records
+         */
+        public boolean admitsPublish(long recordBytes, long pendingBytes) {
+            return pendingBytes + recordBytes <= SMALL_PUBLISH_BYTES
+                    ? admits("", recordBytes, stateLimitBytes() + limitBytes / 32)
+                    : admits(user, recordBytes, stateLimitBytes());
         }
 
         /** Changes the size even beyond the limit, for growth that cannot be refused. Does nothing once closed. */
@@ -208,7 +223,8 @@ public final class GatewayMemory {
         return usedBytes(Use.CONNECTIONS)
                 + usedBytes(Use.SUBSCRIPTIONS)
                 + usedBytes(Use.TABLES)
-                + usedBytes(Use.PRESENCE);
+                + usedBytes(Use.PRESENCE)
+                + usedBytes(Use.PUBLISHES);
     }
 
     public long usedBytes(Use use) {
@@ -224,9 +240,12 @@ public final class GatewayMemory {
         return (double) stateBytes() / admissionBytes();
     }
 
-    /** Returns true while new clients are refused. */
+    /**
+     * Returns true while new clients are refused, or about to be. A client's own connection counts when it is checked, so
+     * a node that refuses everyone can stay just below the limit.
+     */
     public boolean isFull() {
-        return stateBytes() > admissionBytes();
+        return utilization() > 0.99;
     }
 
     /** Returns a message for the status while new clients are refused. */

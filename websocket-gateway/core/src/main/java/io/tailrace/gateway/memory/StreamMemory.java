@@ -58,6 +58,11 @@ public final class StreamMemory implements SendQueue.Client {
                 request, context, GatewayMemory.ofThisProcess().reserve(Use.CONNECTIONS, "", STREAM_BYTES));
     }
 
+    /** Also charges this much state of the stream's owner, until {@link #close}. */
+    public void include(int bytes) {
+        reservation.resize((long) STREAM_BYTES + bytes);
+    }
+
     /** Sets the task that runs when all bytes are sent after {@link #isFull} has returned true. */
     public void onDrained(Runnable task) {
         onDrained = task;

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,11 @@ public final class PublishSession {
 
     private static final long NONE = -1;
 
+    // The estimated heap of a session with its entry in the node's table, of a lane, and of a remembered result.
+    private static final int SESSION_BYTES = 600;
+    private static final int LANE_BYTES = 250;
+    private static final int RESULT_BYTES = 200;
+
     private final Limits limits;
     private final Map<Lane, State> lanes = new HashMap<>();
     private final Map<Long, Entry> underWay = new HashMap<>();
@@ -79,6 +85,7 @@ public final class PublishSession {
 
     private @Nullable Client client;
     private boolean ended;
+    private LongConsumer charge = bytes -> {};
 
     private static final class Entry {
         private final long seq;
@@ -187,10 +194,35 @@ public final class PublishSession {
         return state == null || PublishReceipt.after(receipt.sequence(), -state.sequence) < Integer.MAX_VALUE / 2;
     }
 
+    /** Reports the session's estimated heap, now and after each change, until it ends. The previous receiver gets 0. */
+    public synchronized void chargeTo(LongConsumer receiver) {
+        charge.accept(0);
+        charge = receiver;
+        updateCharge();
+    }
+
+    private void updateCharge() {
+        long keptBytes = SESSION_BYTES + (long) LANE_BYTES * lanes.size() + (long) RESULT_BYTES * answers.size();
+        charge.accept(ended ? 0 : keptBytes + window.heapBytes());
+    }
+
+    /** Returns the estimated heap of the unacknowledged records. */
+    public synchronized long pendingBytes() {
+        return window.heapBytes();
+    }
+
     /** Detaches a closed connection, unless a newer one has replaced it. */
     public synchronized void leave(Client gone) {
         if (client == gone) {
             client = null;
+            if (awaited != 0) {
+                // No confirmation can come any more, and the next connection resends these records.
+                for (State state : lanes.values()) {
+                    state.waiting.forEach(this::done);
+                    state.waiting.clear();
+                }
+                updateCharge();
+            }
         }
     }
 
@@ -201,6 +233,7 @@ public final class PublishSession {
     /** Ends the session and its retries, as the client has not reconnected. */
     synchronized void end() {
         ended = true;
+        updateCharge();
     }
 
     public synchronized boolean isLeft() {
@@ -243,6 +276,7 @@ public final class PublishSession {
             }
             case PublishEvent.Due it -> send(it.lane(), state(it.lane()), effects);
         }
+        updateCharge();
         return effects;
     }
 

@@ -14,11 +14,11 @@ public final class PublishSessions {
 
     private static final long SWEEP_MS = 10_000;
 
-    /**
-     * The maximum number of sessions on a node. A session keeps up to 512 results of about 100 bytes, so the worst case
-     * is 1 GB; most sessions keep none.
-     */
-    private static final int MAX_SESSIONS = 20_000;
+    /** The maximum number of sessions on a node. They outlast their connections, and could otherwise fill its memory budget. */
+    private static final long MAX_SESSIONS =
+            Math.max(20_000, Runtime.getRuntime().maxMemory() / 8_192);
+
+    private static final int MAX_SESSIONS_OF_USER = 1_000;
 
     /**
      * The maximum total of partition receipts in sessions that were restored from what clients presented. The node
@@ -26,7 +26,7 @@ public final class PublishSessions {
      */
     private static final int MAX_RESTORED_LANES = 500_000;
 
-    /** One end user gets at most this part of either limit, so that the others still get sessions. */
+    /** One end user gets at most this part of the receipts, so that the others still get sessions. */
     private static final int SHARES = 20;
 
     private record Usage(int sessions, int lanes) {
@@ -75,9 +75,7 @@ public final class PublishSessions {
      */
     public synchronized Optional<Entered> enter(
             String owner, boolean isEndUser, ClientFrame.Session named, long nowMs) {
-        if (nowMs - sweptMs > SWEEP_MS) {
-            sweep(nowMs);
-        }
+        sweep(nowMs);
         String key = owner + '\n' + named.id();
         Kept known = sessions.get(key);
         if (known != null && known.session.isBehind(named)) {
@@ -94,7 +92,7 @@ public final class PublishSessions {
         }
         Usage used = byOwner.getOrDefault(owner, Usage.NONE);
         if (isEndUser
-                && (used.sessions >= MAX_SESSIONS / SHARES || used.lanes + laneCount > MAX_RESTORED_LANES / SHARES)) {
+                && (used.sessions >= MAX_SESSIONS_OF_USER || used.lanes + laneCount > MAX_RESTORED_LANES / SHARES)) {
             return Optional.empty();
         }
         byOwner.put(owner, new Usage(used.sessions + 1, used.lanes + laneCount));
@@ -106,7 +104,11 @@ public final class PublishSessions {
         return Optional.of(new Entered(made, begunElsewhere));
     }
 
-    private void sweep(long nowMs) {
+    /** Ends the expired sessions. A timer must call it too, because no client enters a node whose memory they fill. */
+    public synchronized void sweep(long nowMs) {
+        if (nowMs - sweptMs <= SWEEP_MS) {
+            return;
+        }
         sweptMs = nowMs;
         for (Iterator<Kept> each = sessions.values().iterator(); each.hasNext(); ) {
             Kept kept = each.next();

@@ -4,6 +4,11 @@ package io.tailrace.gateway.session;
 /** Limits the unacknowledged records and bytes that a connection has published. */
 public final class PublishWindow {
 
+    /** A record is in memory as it was parsed, in a batch, and in a message to its leader. */
+    private static final int COPIES = 3;
+
+    private static final int RECORD_OVERHEAD_BYTES = 400;
+
     private final int maxRecords;
     private final long maxBytes;
     private int records;
@@ -12,6 +17,15 @@ public final class PublishWindow {
     public PublishWindow(int maxRecords, long maxBytes) {
         this.maxRecords = maxRecords;
         this.maxBytes = maxBytes;
+    }
+
+    /** Returns the estimated heap of unacknowledged records with this total size. */
+    public static long heapBytes(int records, long bytes) {
+        return (long) RECORD_OVERHEAD_BYTES * records + COPIES * bytes;
+    }
+
+    public long heapBytes() {
+        return heapBytes(records, bytes);
     }
 
     /** Admits a record if the window has room. An empty window admits a record of any size. */

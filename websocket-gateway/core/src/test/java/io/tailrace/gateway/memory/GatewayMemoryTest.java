@@ -16,6 +16,17 @@ class GatewayMemoryTest {
     private final GatewayMemory memory = new GatewayMemory(64_000, 1 << 20);
 
     @Test
+    void theStatusNamesANodeThatHasNoRoomForTheConnectionOfANewClient() {
+        GatewayMemory node = new GatewayMemory(64 << 20, 64 << 20);
+        while (node.admitsClient()) {
+            node.add(Use.CONNECTIONS, 4_000);
+        }
+        node.add(Use.CONNECTIONS, -4_000);
+
+        assertThat(node.problems()).hasSize(1);
+    }
+
+    @Test
     void refusesClientsBeforeSubscriptionsAndThoseBeforeConnections() {
         memory.add(Use.PRESENCE, 44_000);
         assertThat(memory.admitsClient()).isFalse();

@@ -4,6 +4,7 @@ package io.tailrace.gateway.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,17 @@ final class PublishSessionsTest {
         assertThat(sessions.enter("bob", true, next, 0)).isPresent();
         assertThat(sessions.enter("ann", true, next, PublishSessions.KEPT_MS + 1))
                 .isPresent();
+    }
+
+    @Test
+    void aSessionIsChargedUntilItExpires() {
+        AtomicLong charged = new AtomicLong();
+        enter("me", 0).session().chargeTo(charged::set);
+        sessions.sweep(PublishSessions.KEPT_MS);
+        assertThat(charged).hasPositiveValue();
+
+        sessions.sweep(2 * PublishSessions.KEPT_MS);
+        assertThat(charged).hasValue(0);
     }
 
     @Test

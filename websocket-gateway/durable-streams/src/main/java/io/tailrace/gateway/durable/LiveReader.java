@@ -37,6 +37,9 @@ final class LiveReader implements KeepAliveConnection {
     /** Covers a piece as events, which is six times larger if it has only empty lines, and its copies. */
     private static final int PIECE_HEAP_BYTES = 8 * HttpReplies.SMALL_BYTES;
 
+    /** The live heap of a read that waits for messages. */
+    private static final int READ_BYTES = 3_000;
+
     private static final long MEMORY_RETRY_MS = 250;
 
     private final RoutingContext ctx;
@@ -82,6 +85,7 @@ final class LiveReader implements KeepAliveConnection {
             HttpReplies.error(ctx, StreamReply.error(Status.BUSY, GatewayMemory.FULL));
             return;
         }
+        reserved.include(READ_BYTES);
         streamMemory = reserved;
         shared.pingTimer().add(this);
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, Login.visitor(ctx), this);

@@ -5,6 +5,7 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.PublishEffect;
 import io.tailrace.gateway.session.PublishEvent;
@@ -72,6 +73,12 @@ final class PublishHost implements PublishSession.Client {
      */
     void connect(long known) {
         perform(() -> session.connect(this, known));
+        session.chargeTo(
+                GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.PUBLISHES, visitor.endUser(), 0)::resize);
+    }
+
+    long pendingBytes() {
+        return session.pendingBytes();
     }
 
     /**

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class ShareMembers {
 
     /** The estimated heap of a member, beyond that of a plain subscription. */
-    private static final int MEMBER_BYTES = 4_000;
+    private static final int MEMBER_BYTES = 2_500;
 
     private final LoopDependencies shared;
     private final FrameWriter writer;

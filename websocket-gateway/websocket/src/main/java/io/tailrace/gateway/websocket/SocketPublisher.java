@@ -10,6 +10,7 @@ import io.tailrace.gateway.decoding.ValueCheck;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.TopicFinder;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.NewRecord;
@@ -30,6 +31,12 @@ final class SocketPublisher {
     private final @Nullable PublishHost publishing;
     private final PublishWindow window;
 
+    /** The memory of the records in {@link #window}. A session charges its own. */
+    private final GatewayMemory.Reservation memory;
+
+    /** True once a record was left for the client to resend. Frames that were already read must not overtake it. */
+    private boolean isInterrupted;
+
     /**
      * Creates the publisher of one WebSocket.
      *
@@ -39,11 +46,16 @@ final class SocketPublisher {
         this.shared = shared;
         this.socket = socket;
         this.publishing = publishing;
+        this.memory = GatewayMemory.ofThisProcess()
+                .reserve(GatewayMemory.Use.PUBLISHES, socket.visitor().endUser(), 0);
         this.window = new PublishWindow(
                 shared.limits().publishRecords(), shared.limits().publishBytes());
     }
 
     void publish(ClientFrame.Publish frame, Visitor visitor) {
+        if (isInterrupted) {
+            return;
+        }
         Future<TopicFinder.Found> found = shared.topics()
                 .findOrCreate(frame.topic(), visitor, shared.loop().apis());
         if (found.isComplete()) {
@@ -95,7 +107,10 @@ final class SocketPublisher {
     }
 
     private void write(TopicImage topic, long seq, NewRecord record) {
-        if (publishing != null) {
+        long pendingBytes = publishing == null ? window.heapBytes() : publishing.pendingBytes();
+        if (!memory.admitsPublish(PublishWindow.heapBytes(1, record.bytes()), pendingBytes)) {
+            reject(seq, ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
+        } else if (publishing != null) {
             Lane lane = new Lane(topic.id(), Publisher.partition(topic, record, seq));
             publish(new PublishEvent.RecordReceived(seq, lane, record));
         } else if (!window.enter(record.bytes())) {
@@ -121,12 +136,17 @@ final class SocketPublisher {
 
     private void reject(long seq, Throwable failure) {
         EncodingException why = EncodingException.of(failure);
-        if (publishing != null && why.code().retriable()) {
+        reject(seq, why.code(), why.text());
+    }
+
+    private void reject(long seq, ErrorCode code, String text) {
+        if (publishing != null && code.retriable()) {
             // Make the client reconnect and resend. Rejecting the record is unsafe: another node may already have
             // written it, and the session's sequence numbers would then shift.
+            isInterrupted = true;
             socket.drain(1_000);
         } else {
-            publish(new PublishEvent.Refused(seq, why.code(), why.text()));
+            publish(new PublishEvent.Refused(seq, code, text));
         }
     }
 
@@ -140,8 +160,10 @@ final class SocketPublisher {
 
     /** Writes a record for a client that has no publish session, so a resent record may be written twice. */
     private void publish(TopicImage topic, long seq, NewRecord record) {
+        memory.resize(window.heapBytes());
         shared.loop().publisher().write(topic, List.of(record)).onSuccess(results -> {
             window.leave(record.bytes());
+            memory.resize(window.heapBytes());
             Publisher.Result result = results.get(0);
             ErrorCode error = result.error();
             shared.loop().metrics().published(error == null ? 1 : 0, error == null ? 0 : 1);

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.partitions.sync;
 
+import io.tailrace.broker.time.ThreadShortage;
 import io.tailrace.broker.time.Workers;
 import io.tailrace.log.SyncTicket;
 import io.tailrace.log.disk.DiskFile;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
@@ -24,13 +27,22 @@ public final class SyncHelpers implements SyncTicket.Spread {
         threads = Workers.forSubtasks("tailrace-sync-" + shard + "-helper-", SyncTicket.PIECES - 1);
     }
 
-    /** Runs the tasks in parallel and waits for all of them. The calling thread runs the first task itself. */
+    /** Runs the tasks in parallel and waits for all of them. The calling thread runs the first task, and those that no helper has taken. */
     @Override
     public void run(List<Runnable> pieces) {
         CountDownLatch left = new CountDownLatch(pieces.size());
         AtomicReference<RuntimeException> failure = new AtomicReference<>();
-        pieces.subList(1, pieces.size()).forEach(piece -> threads.execute(() -> run(piece, left, failure)));
+        Queue<Runnable> others = new ConcurrentLinkedQueue<>(pieces.subList(1, pieces.size()));
+        Runnable help = () -> {
+            for (Runnable piece = others.poll(); piece != null; piece = others.poll()) {
+                run(piece, left, failure);
+            }
+        };
+        for (int i = 1; i < pieces.size() && !ThreadShortage.isActive(); i++) {
+            threads.execute(help);
+        }
         run(pieces.getFirst(), left, failure);
+        help.run();
         awaitUninterruptibly(left);
         RuntimeException first = failure.get();
         if (first != null) {
