@@ -2,8 +2,8 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.wire.HashedKeys;
 import io.tailrace.gateway.wire.Interests;
-import io.tailrace.gateway.wire.KeyHashes;
 import io.tailrace.gateway.wire.KeyIndex;
 import io.tailrace.gateway.wire.View;
 import java.nio.ByteBuffer;
@@ -122,8 +122,8 @@ final class FollowedTopic implements WantedKeys {
         if (!hashes.hasRemaining()) {
             hashes = ByteBuffer.allocate(2 * hashes.capacity() + Integer.BYTES).put(hashes.flip());
         }
-        hashes.putInt(KeyHashes.hash(entry));
-        prefixLengths |= KeyHashes.lengthBit(entry);
+        hashes.putInt(HashedKeys.hash(entry));
+        prefixLengths |= HashedKeys.lengthBit(entry);
     }
 
     private void rebuild() {

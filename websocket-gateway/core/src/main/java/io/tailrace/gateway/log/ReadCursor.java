@@ -6,7 +6,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.gateway.log.ReadMessages.Follow;
 import io.tailrace.gateway.log.ReadMessages.Found;
 import io.tailrace.gateway.session.Position;
-import io.tailrace.gateway.wire.KeyHashes;
+import io.tailrace.gateway.wire.HashedKeys;
 import io.tailrace.gateway.wire.SparseBatches;
 import io.tailrace.log.LogRead;
 import java.nio.ByteBuffer;
@@ -92,7 +92,7 @@ final class ReadCursor {
      *
      * @param keys null if it takes the stored batches
      */
-    record Share(ReadCursor cursor, @Nullable KeyHashes keys, long version, int heldBytes) {}
+    record Share(ReadCursor cursor, @Nullable HashedKeys keys, long version, int heldBytes) {}
 
     /** Reserves memory for a read. Returns null if there is none; the cursor then repeats the read later. */
     @Nullable

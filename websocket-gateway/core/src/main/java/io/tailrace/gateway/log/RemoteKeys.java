@@ -4,7 +4,7 @@ package io.tailrace.gateway.log;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.log.ReadMessages.Follow;
 import io.tailrace.gateway.log.ReadMessages.KeyUpdate;
-import io.tailrace.gateway.wire.KeyHashes;
+import io.tailrace.gateway.wire.HashedKeys;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ final class RemoteKeys {
     private final Map<PartitionKey, ReadCursor> cursors = new HashMap<>();
 
     /** Null if the keys exceed the budget. The gateway then gets all records, until it replaces its keys. */
-    private @Nullable KeyHashes hashes;
+    private @Nullable HashedKeys hashes;
 
     private boolean wantsAll;
     private long version;
@@ -33,12 +33,12 @@ final class RemoteKeys {
 
     /** Returns the keys of at least the current version, or null for all records. */
     @Nullable
-    KeyHashes hashes() {
+    HashedKeys hashes() {
         return wantsAll ? null : hashes;
     }
 
     void apply(KeyUpdate update) {
-        KeyHashes next = update.replaces() ? new KeyHashes() : hashes;
+        HashedKeys next = update.replaces() ? new HashedKeys() : hashes;
         dropHashes();
         if (next != null) {
             next.add(update.hashes(), update.prefixLengths());

@@ -6,7 +6,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.Excerpt;
-import io.tailrace.gateway.wire.KeyHashes;
+import io.tailrace.gateway.wire.HashedKeys;
 import io.tailrace.gateway.wire.KeySelector;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
@@ -104,7 +104,7 @@ final class SharedScans {
     private static Scanned scan(Position from, List<ReadCursor.Share> shares, Read.Result result) {
         ByteBuffer stored = copyAndRelease(result);
         Excerpt read = new Excerpt(from, aborted(result), stored);
-        List<KeyHashes> sets = new ArrayList<>(shares.size());
+        List<HashedKeys> sets = new ArrayList<>(shares.size());
         shares.forEach(share -> Optional.ofNullable(share.keys()).ifPresent(sets::add));
         return new Scanned(stored, read.end(), KeySelector.select(read, sets));
     }

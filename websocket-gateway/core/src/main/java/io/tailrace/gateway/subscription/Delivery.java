@@ -6,12 +6,16 @@ import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** A subscription to records or to a table, as its connection sees it. Belongs to the connection's event loop. */
 public interface Delivery {
     /** The heap for each further key of a filter. */
     int KEY_BYTES = 200;
+
+    /** The length of a filter's key that the heap of a subscription includes. */
+    int USUAL_KEY_LENGTH = 64;
 
     /** Reserves the memory of a subscription, or returns null if the node or the user has none left. */
     static GatewayMemory.@Nullable Reservation tryReserve(Visitor visitor, Filter filter, int partitions) {
@@ -23,7 +27,14 @@ public interface Delivery {
         KeyScope scope = filter.keys();
         long furtherKeys =
                 scope == null ? 0 : scope.keys().size() + scope.beginnings().size() - 1;
-        return GatewayMemory.subscriptionBytes(partitions) + KEY_BYTES * furtherKeys;
+        return GatewayMemory.subscriptionBytes(partitions)
+                + KEY_BYTES * furtherKeys
+                + excessLength(filter.key())
+                + excessLength(filter.keyPrefix());
+    }
+
+    private static int excessLength(@Nullable ByteBuffer key) {
+        return key == null ? 0 : Math.max(0, key.remaining() - USUAL_KEY_LENGTH);
     }
 
     /** Estimates in how many of the partitions a filter matches records. Most producers keep a key in one. */

@@ -29,7 +29,7 @@ public final class KeySelector {
     private static final ByteBuffer NO_MATCH = ByteBuffer.allocate(0);
 
     private final Excerpt read;
-    private final List<KeyHashes> sets;
+    private final List<HashedKeys> sets;
     private final @Nullable SparseBatches[] outputs;
 
     /** The sets whose selection has grown too large. */
@@ -38,14 +38,14 @@ public final class KeySelector {
     /** The sets that match the current record. */
     private final BitSet matching = new BitSet();
 
-    private KeySelector(Excerpt read, List<KeyHashes> sets) {
+    private KeySelector(Excerpt read, List<HashedKeys> sets) {
         this.read = read;
         this.sets = sets;
         this.outputs = new SparseBatches[sets.size()];
     }
 
     /** Scans a read once, and returns a selection for each set. One without matches has no bytes. */
-    public static List<Optional<ByteBuffer>> select(Excerpt read, List<KeyHashes> sets) {
+    public static List<Optional<ByteBuffer>> select(Excerpt read, List<HashedKeys> sets) {
         KeySelector selector = new KeySelector(read, sets);
         BatchScan scan = new BatchScan(read.from());
         scan.restrictTo(selector::matches);
@@ -106,7 +106,7 @@ public final class KeySelector {
             return false;
         }
         matching.clear();
-        int hash = KeyHashes.hash(key);
+        int hash = HashedKeys.hash(key);
         for (int i = 0; i < outputs.length; i++) {
             if (!dense.get(i) && sets.get(i).matches(key, hash)) {
                 matching.set(i);

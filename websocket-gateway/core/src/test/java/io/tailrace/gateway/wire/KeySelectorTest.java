@@ -63,8 +63,8 @@ final class KeySelectorTest {
         ByteBuffer damaged = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[20]))
                 .buffer();
         damaged.put(damaged.limit() - 5, (byte) 1);
-        KeyHashes hashes = new KeyHashes();
-        hashes.add(ByteBuffer.allocate(4).putInt(0, KeyHashes.hash(KEY)), 0);
+        HashedKeys hashes = new HashedKeys();
+        hashes.add(ByteBuffer.allocate(4).putInt(0, HashedKeys.hash(KEY)), 0);
 
         for (ByteBuffer batches : List.of(compressed, damaged)) {
             Excerpt read = new Excerpt(Position.at(0), List.of(), batches);
@@ -75,8 +75,8 @@ final class KeySelectorTest {
 
     @Test
     void hashesAreTheSameInAllReleases() {
-        assertThat(KeyHashes.hash(KEY)).isEqualTo(0x21735040);
-        assertThat(KeyHashes.hash(new KeyIndex.Entry(KEY.text(), false))).isEqualTo(0x40553606);
+        assertThat(HashedKeys.hash(KEY)).isEqualTo(0x21735040);
+        assertThat(HashedKeys.hash(new KeyIndex.Entry(KEY.text(), false))).isEqualTo(0x40553606);
     }
 
     @Test
@@ -84,11 +84,11 @@ final class KeySelectorTest {
         ByteBuffer key = ByteBuffer.wrap("é".repeat(50).getBytes(UTF_8));
         for (int length = 0; length <= key.limit(); length++) {
             KeyIndex.Entry prefix = new KeyIndex.Entry(key.slice(0, length), false);
-            KeyHashes hashes = new KeyHashes();
-            hashes.add(ByteBuffer.allocate(4).putInt(0, KeyHashes.hash(prefix)), KeyHashes.lengthBit(prefix));
+            HashedKeys hashes = new HashedKeys();
+            hashes.add(ByteBuffer.allocate(4).putInt(0, HashedKeys.hash(prefix)), HashedKeys.lengthBit(prefix));
 
-            assertThat(hashes.matches(key, KeyHashes.hash(key))).isTrue();
-            assertThat(hashes.matches(KEY.text(), KeyHashes.hash(KEY))).isEqualTo(length == 0);
+            assertThat(hashes.matches(key, HashedKeys.hash(key))).isTrue();
+            assertThat(hashes.matches(KEY.text(), HashedKeys.hash(KEY))).isEqualTo(length == 0);
         }
     }
 

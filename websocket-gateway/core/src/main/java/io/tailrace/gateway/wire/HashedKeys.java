@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
  *
  * <p>One thread adds while others read. A reader may miss an addition, but sees all that were made before it began.
  */
-public final class KeyHashes {
+public final class HashedKeys {
 
     /** A longer prefix is cut, so that all lengths fit into the bits of a long. */
     private static final int MAX_PREFIX_BYTES = Long.SIZE - 1;
