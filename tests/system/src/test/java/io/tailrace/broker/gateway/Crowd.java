@@ -29,6 +29,7 @@ final class Crowd implements Closeable {
     /** What one client does. */
     enum Kind {
         KEYS,
+        LONG_KEY,
         TABLE,
         PRESENCE,
         GROUP_MEMBER,
@@ -102,6 +103,7 @@ final class Crowd implements Closeable {
         String group = "'group':'" + kind + NAMES.get() / 10 + "'";
         return switch (kind) {
             case KEYS -> follow(20);
+            case LONG_KEY -> open(frame("sub", 1, "narrow", filter(name + "x".repeat(100_000)))) != null;
             case TABLE -> open(frame("table", 1, "narrow", filter(name))) != null;
             case PRESENCE ->
                 open(

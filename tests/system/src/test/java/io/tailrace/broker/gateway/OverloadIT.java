@@ -135,6 +135,7 @@ final class OverloadIT {
     @EnumSource(
             names = {
                 "KEYS",
+                "LONG_KEY",
                 "TABLE",
                 "PRESENCE",
                 "GROUP_MEMBER",

@@ -67,8 +67,9 @@ final class ThreadSharesIT {
             measure("signals", node, ThreadSharesIT::signal);
             measure("durable-streams", node, (topic, client, crowd) -> append(topic, client));
             measure("reconnects", node, (topic, client, crowd) -> step -> {
-                if (crowd.open(Crowd.frame("sub", 1, topic, Crowd.filter("key" + client))) != null) {
-                    crowd.closeOldestPage();
+                RawSocket page = crowd.open(Crowd.frame("sub", 1, topic, Crowd.filter("key" + client)));
+                if (page != null) {
+                    page.close();
                 }
             });
         }

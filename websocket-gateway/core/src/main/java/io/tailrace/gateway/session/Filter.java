@@ -24,6 +24,8 @@ public record Filter(
 
     public static final Filter ALL = new Filter(null, null, List.of(), List.of());
 
+    private static final long TEST_BYTES = 150;
+
     public Filter {
         headers = List.copyOf(headers);
         fields = List.copyOf(fields);
@@ -71,6 +73,18 @@ public record Filter(
 
     public boolean isAll() {
         return equals(ALL);
+    }
+
+    /** Returns the estimated heap of the texts and tests that the client has chosen. Only a frame's size limits them. */
+    public long heapBytes() {
+        long bytes = (key == null ? 0L : key.remaining()) + (keyPrefix == null ? 0 : keyPrefix.remaining());
+        for (HeaderTest test : headers) {
+            bytes += TEST_BYTES + 2L * test.name.length() + test.value.remaining();
+        }
+        for (FieldTest test : fields) {
+            bytes += TEST_BYTES * test.path.size() + (test.operand instanceof String text ? 2L * text.length() : 0);
+        }
+        return bytes;
     }
 
     /** Restricts the filter to some keys. Returns null if no record could match. */

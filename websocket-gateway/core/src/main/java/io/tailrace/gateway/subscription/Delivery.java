@@ -6,7 +6,6 @@ import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
-import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** A subscription to records or to a table, as its connection sees it. Belongs to the connection's event loop. */
@@ -27,14 +26,7 @@ public interface Delivery {
         KeyScope scope = filter.keys();
         long furtherKeys =
                 scope == null ? 0 : scope.keys().size() + scope.beginnings().size() - 1;
-        return GatewayMemory.subscriptionBytes(partitions)
-                + KEY_BYTES * furtherKeys
-                + excessLength(filter.key())
-                + excessLength(filter.keyPrefix());
-    }
-
-    private static int excessLength(@Nullable ByteBuffer key) {
-        return key == null ? 0 : Math.max(0, key.remaining() - USUAL_KEY_LENGTH);
+        return GatewayMemory.subscriptionBytes(partitions) + KEY_BYTES * furtherKeys + filter.heapBytes();
     }
 
     /** Estimates in how many of the partitions a filter matches records. Most producers keep a key in one. */
