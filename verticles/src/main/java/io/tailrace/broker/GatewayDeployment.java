@@ -219,7 +219,7 @@ final class GatewayDeployment {
     /** Answers look-ups in this node's logs, also for other nodes, and also if it has no HTTP port. */
     private Lookups startLookups(Peers peers, MetadataView metadata, KeyIndexes indexes) {
         int nodeId = config.node().id();
-        LookupCalls calls = new LookupCalls(vertx, nodeId, metadata, peers.racks());
+        LookupCalls calls = new LookupCalls(nodeId, metadata, peers.racks());
         Lookups.Dependencies deps = new Lookups.Dependencies(
                 nodeId, metadata, peers.logs(), indexes, new RegistryLag(peers.registry()), calls);
         Lookups lookups = new Lookups(

@@ -13,7 +13,6 @@ import io.tailrace.gateway.lookup.LookupCall;
 import io.tailrace.gateway.lookup.LookupPeers;
 import io.tailrace.gateway.lookup.LookupServer;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import java.util.Map;
@@ -22,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Carries look-ups by key between nodes. Thread-safe. */
 public final class LookupCalls implements LookupPeers {
@@ -32,23 +32,30 @@ public final class LookupCalls implements LookupPeers {
     private final int nodeId;
     private final MetadataView metadata;
     private final RackTraffic racks;
-    private final NodeChannel<LookupCall, LookupCall> channel;
+    private volatile @Nullable NodeChannel<LookupCall, LookupCall> channel;
 
     /** Caches the features of each node, which the metadata has as text. */
     private final Map<Integer, Support> supports = new ConcurrentHashMap<>();
 
     private record Support(long brokerEpoch, boolean servesLookups) {}
 
-    public LookupCalls(Vertx vertx, int nodeId, MetadataView metadata, RackTraffic racks) {
+    public LookupCalls(int nodeId, MetadataView metadata, RackTraffic racks) {
         this.nodeId = nodeId;
         this.metadata = metadata;
         this.racks = racks;
-        this.channel = NodeChannel.withBuffers(vertx, metadata, Addresses::lookups, LookupCall.class, LookupCall.class);
     }
 
-    /** Serves the calls to this node. */
+    /** Serves the calls to this node. Until then, they fail at once, as they do at a node before 0.6.0. */
     public void serve(LookupServer server) {
-        server.context().runOnContext(here -> channel.serve(nodeId, server::answer));
+        server.context()
+                .runOnContext(here -> channel = NodeChannel.withCodec(
+                        server.context().owner(),
+                        metadata,
+                        Addresses::lookups,
+                        LookupCall.class,
+                        "tailrace.lookups",
+                        nodeId,
+                        server::answer));
     }
 
     @Override
@@ -56,7 +63,11 @@ public final class LookupCalls implements LookupPeers {
         if (!servesLookups(node).orElse(true)) {
             return Future.failedFuture(Errors.UNSUPPORTED_VERSION.exception());
         }
-        return channel.askLeader(node, call, waitMs + TIMEOUT_MS, isObsolete)
+        NodeChannel<LookupCall, LookupCall> started = channel;
+        if (started == null) {
+            return Future.failedFuture(new NetworkException("this node is starting"));
+        }
+        return started.askLeader(node, call, waitMs + TIMEOUT_MS, isObsolete)
                 .onSuccess(response -> {
                     if (response instanceof LookupCall.Selected selected) {
                         racks.countNode(

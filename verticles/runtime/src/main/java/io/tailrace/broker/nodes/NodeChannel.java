@@ -92,6 +92,25 @@ public final class NodeChannel<Q, R> {
         return new NodeChannel<>(vertx, metadata, addresses, format, format);
     }
 
+    /**
+     * Creates such a channel, and serves it on the calling context. A node drops a request that has no receiver, but
+     * rejects an unknown codec. So the codec is registered last, and no sender has to wait for its timeout.
+     */
+    public static <T> NodeChannel<T, T> withCodec(
+            Vertx vertx,
+            MetadataView metadata,
+            IntFunction<String> addresses,
+            Class<T> family,
+            String codec,
+            int nodeId,
+            Function<T, Future<? extends T>> handler) {
+        Format<T> format = new Format<>(family, codec);
+        NodeChannel<T, T> channel = new NodeChannel<>(vertx, metadata, addresses, format, format);
+        channel.serve(nodeId, handler);
+        vertx.eventBus().registerCodec(new RecordCodec<>(family, codec));
+        return channel;
+    }
+
     /** Creates a channel that is safe beside older releases, which would fail on an unknown codec. */
     public static <Q, R> NodeChannel<Q, R> withBuffers(
             Vertx vertx, MetadataView metadata, IntFunction<String> addresses, Class<Q> requests, Class<R> responses) {
