@@ -121,6 +121,7 @@ public final class Listener {
                 new History(context, served.loop()),
                 rules.compresses() ? new Inflate() : null);
         served.loop().users().revocations().onChange(() -> context.runOnContext(here -> pingTimer.recheck()));
+        shared.topics().onRulesChange(() -> context.runOnContext(here -> pingTimer.recheck()));
         HttpSite.Rules whom = new HttpSite.Rules(
                 rules.access(), new OriginPolicy(host, rules.allowedOrigins()), rules.developmentTopic());
         Handshakes handshakes = new Handshakes(vertx, shared, admission, whom.origins(), served.kafka());

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.loop;
 
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.Set;
+import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
@@ -37,6 +40,21 @@ public record TopicFinder(MetadataView metadata) {
         private Found withAdvice(String name, String advice) {
             return error == ErrorCode.UNKNOWN_TOPIC ? new Found(null, error, text(name) + advice) : this;
         }
+    }
+
+    /** Returns the cluster's ACLs. The set is the same object until one changes. */
+    public Set<Acl> rules() {
+        return metadata.image().access().acls();
+    }
+
+    /** Runs a task after each change of the ACLs, on the thread that applies the metadata. */
+    public void onRulesChange(Runnable task) {
+        AtomicReference<Set<Acl>> known = new AtomicReference<>(rules());
+        metadata.onChange(image -> {
+            if (known.getAndSet(image.access().acls()) != image.access().acls()) {
+                task.run();
+            }
+        });
     }
 
     public Found find(String name, Visitor visitor, AclOperation operation) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.durable;
 
+import java.util.function.BooleanSupplier;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.login.Login;
@@ -47,6 +48,7 @@ final class LiveReader implements KeepAliveConnection {
     private final LoopDependencies shared;
     private final DurableStreams streams;
     private final Function<StreamRequest, Future<StreamReply>> reads;
+    private final BooleanSupplier isAllowed;
     private final long startMs = SteadyClock.nowMs();
     private long expiryTimer = ExpiryTimer.NONE;
     private @Nullable Runnable onExpiry;
@@ -61,7 +63,9 @@ final class LiveReader implements KeepAliveConnection {
             RoutingContext ctx,
             LoopDependencies shared,
             DurableStreams streams,
-            Function<StreamRequest, Future<StreamReply>> reads) {
+            Function<StreamRequest, Future<StreamReply>> reads,
+ BooleanSupplier isAllowed) {
+ this.isAllowed = isAllowed;
         this.ctx = ctx;
         this.response = ctx.response();
         this.shared = shared;
@@ -193,6 +197,13 @@ final class LiveReader implements KeepAliveConnection {
 
     @Override
     public void recheck() {
+        if (!isOver && !response.ended() && !isAllowed.getAsBoolean()) {
+            if (!response.headWritten()) {
+                Answers.refuse(ctx, "no longer allowed on this topic");
+            }
+            drain(0);
+            return;
+        }
         Visitor visitor = Login.visitor(ctx);
         if (isOver || shared.authenticator().whyLoggedOut(visitor) == null) {
             return;

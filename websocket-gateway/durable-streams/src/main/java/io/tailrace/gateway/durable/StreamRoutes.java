@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.durable;
 
+import java.util.Set;
+import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Token;
@@ -217,7 +219,7 @@ public final class StreamRoutes {
         ReadResponse response = new ReadResponse(ctx, from, isPoll, tags(target.topic), target.isPublic);
         Consumer<StreamReply> send = reply -> respond(ctx, reply, () -> send(response, request, reply));
         if (isPoll) {
-            LiveReader reader = new LiveReader(ctx, shared, streams, this::poll);
+            LiveReader reader = liveReader(ctx, target);
             reader.onExpiry(response::sendNothing);
             reader.start(request, send);
         } else {
@@ -248,8 +250,14 @@ public final class StreamRoutes {
         }
         ClientOffset from = lastId == null || lastId.isEmpty() ? inUrl : ClientOffset.parse(lastId);
         StreamRequest request = StreamRequest.read(target.topic, target.name, from.offset(), 0);
-        LiveReader reader = new LiveReader(ctx, shared, streams, this::poll);
+        LiveReader reader = liveReader(ctx, target);
         reader.start(request, reply -> respond(ctx, reply, () -> reader.follow(request, from.partialBytes(), reply)));
+    }
+
+    private LiveReader liveReader(RoutingContext ctx, Target target) {
+        Set<Acl> admittedBy = shared.topics().rules();
+        return new LiveReader(ctx, shared, streams, this::poll,
+                () -> target.isPublic || shared.topics().rules() == admittedBy || Login.visitor(ctx).may(AclOperation.READ, target.topic));
     }
 
     private Future<StreamReply> poll(StreamRequest request) {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
+import org.apache.kafka.common.acl.AclOperation;
+import java.util.Set;
+import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Grant;
 import io.tailrace.gateway.access.Visitor;
@@ -80,6 +83,9 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
     private final View view;
     private final Uuid topicId;
     private final long openedAtMs = System.currentTimeMillis();
+
+    /** The ACLs of the last {@link #recheck}. */
+    private @Nullable Set<Acl> checkedRules;
 
     /** The reader's entry in presence lists; empty if it is not listed. */
     private final Optional<Member> member;
@@ -318,7 +324,10 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
 
     @Override
     public void recheck() {
-        if (shared.authenticator().whyLoggedOut(visitor) != null) {
+        Set<Acl> rules = shared.topics().rules();
+        boolean isDenied = rules != checkedRules && !visitor.may(AclOperation.READ, topic.name());
+        checkedRules = rules;
+        if (isDenied || shared.authenticator().whyLoggedOut(visitor) != null) {
             drain(0); // End the stream; the client gets the error when it reconnects with the same token.
         }
     }

@@ -274,7 +274,7 @@ public final class SocketPresence {
         }
     }
 
-    /** After a token change, shows the new token's data, and ends the watches that it does not allow. */
+    /** After a change of token or ACLs, shows the token's data, and ends the watches that are no longer allowed. */
     void recheck(Visitor visitor) {
         members.replaceAll((id, entry) ->
                 shown(entry.data(), visitor).equals(entry.member().data())
@@ -287,7 +287,7 @@ public final class SocketPresence {
                 refuse(
                         watch.frame.id(),
                         ErrorCode.NOT_AUTHORIZED,
-                        "the new token does not open this; watch again what it opens");
+                        "the token or the rules no longer open this; watch again what they open");
             }
         }
     }

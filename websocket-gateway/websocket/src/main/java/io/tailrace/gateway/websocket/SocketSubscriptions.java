@@ -252,7 +252,7 @@ final class SocketSubscriptions {
     }
 
     /**
-     * After a token change, ends the subscriptions that would lose keys or their group. Those for which the new token
+     * After a change of token or ACLs, ends the subscriptions that would lose keys or their group. Those for which the new token
      * opens more keys get these too.
      */
     void recheck(Visitor visitor) {
@@ -264,7 +264,7 @@ final class SocketSubscriptions {
             Optional<String> group = Optional.ofNullable(groups.get(id)).map(GroupSubscription::group);
             // Stored batches need no check of their own: they have all keys, so any token for keys loses some.
             Optional<String> refusal = allowed == null || !allowed.hasKeysOf(shown)
-                    ? Optional.of("the new token does not open the same records; subscribe again to what it opens")
+                    ? Optional.of("the token or the rules no longer open the same records; subscribe again to what they open")
                     : refusal(visitor, host.topic(), group, false);
             if (refusal.isPresent()) {
                 close(id);

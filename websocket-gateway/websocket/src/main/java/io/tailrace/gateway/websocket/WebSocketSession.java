@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.websocket;
 
+import java.util.Set;
+import io.tailrace.cluster.access.Acl;
 import io.netty.buffer.ByteBuf;
 import io.tailrace.cluster.access.GroupedPrincipal;
 import io.tailrace.gateway.access.Visitor;
@@ -76,6 +78,9 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     private Visitor visitor;
 
+    /** The ACLs of the last {@link #recheck}. */
+    private Set<Acl> checkedRules;
+
     /** Whether the client has yet to authenticate. */
     private boolean unknown;
 
@@ -125,6 +130,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
         this.visitor = visitor;
         this.unknown = unknown;
         this.shared = shared;
+        this.checkedRules = shared.topics().rules();
         this.dialled = dialled != null && otherNodes().isAdvertised(dialled) ? dialled : null;
     }
 
@@ -397,15 +403,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
             }
             visitor = bearer.result().named(visitor.name());
             unknown = false;
-            if (subscriptions != null) {
-                subscriptions.recheck(visitor);
-            }
-            if (presence != null) {
-                presence.recheck(visitor);
-            }
-            if (shares != null) {
-                shares.recheck(visitor);
-            }
+            recheckPermissions();
         } else if (unknown) {
             turnAway("say who you are: log in, or have a token in hello");
             return false;
@@ -558,7 +556,24 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     @Override
     public void recheck() {
-        confirmLogin();
+        Set<Acl> rules = shared.topics().rules();
+        if (confirmLogin() && rules != checkedRules) {
+            checkedRules = rules;
+            recheckPermissions();
+        }
+    }
+
+    /** Ends what the client may no longer read. */
+    private void recheckPermissions() {
+        if (subscriptions != null) {
+            subscriptions.recheck(visitor);
+        }
+        if (presence != null) {
+            presence.recheck(visitor);
+        }
+        if (shares != null) {
+            shares.recheck(visitor);
+        }
     }
 
     /**
