@@ -17,7 +17,7 @@ export class Faults {
 
   leave() {
     this.#seeds--;
-    setImmediate(() => this.#beginIfAllWait()); // the next seed joins first
+    setTimeout(() => this.#beginIfAllWait()); // the next seed joins first
   }
 
   /** Runs the steps during the next fault, and resolves when both have ended. */

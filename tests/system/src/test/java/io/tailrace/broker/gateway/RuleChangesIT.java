@@ -43,8 +43,14 @@ final class RuleChangesIT {
 
     @BeforeAll
     static void start() throws Exception {
-        issuer = new TokenIssuer(BrokerFixture.start(dir, "http.authentication", "basic",
-                "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users", "User:ANONYMOUS"));
+        issuer = new TokenIssuer(BrokerFixture.start(
+                dir,
+                "http.authentication",
+                "basic",
+                "authorizer.class.name",
+                "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users",
+                "User:ANONYMOUS"));
         admin = issuer.broker().admin();
         addUser(admin, "backend", ScramMechanism.SCRAM_SHA_512, "secret");
         token = issuer.token("{}");
@@ -64,15 +70,20 @@ final class RuleChangesIT {
 
     private static void create(String topic, String... settings) throws Exception {
         issuer.broker().topic(topic, 1, settings);
-        admin.createAcls(List.of(rule(topic, AclOperation.READ), rule(topic, AclOperation.WRITE))).all().get();
+        admin.createAcls(List.of(rule(topic, AclOperation.READ), rule(topic, AclOperation.WRITE)))
+                .all()
+                .get();
     }
 
     private static void forbidReading(String topic) throws Exception {
-        admin.deleteAcls(List.of(rule(topic, AclOperation.READ).toFilter())).all().get();
+        admin.deleteAcls(List.of(rule(topic, AclOperation.READ).toFilter()))
+                .all()
+                .get();
     }
 
     private static HttpResponse<Stream<String>> events(String path) throws Exception {
-        var response = Http.CLIENT.send(issuer.request(token, "GET", path, "").build(), HttpResponse.BodyHandlers.ofLines());
+        var response =
+                Http.CLIENT.send(issuer.request(token, "GET", path, "").build(), HttpResponse.BodyHandlers.ofLines());
         assertThat(response.statusCode()).isEqualTo(200);
         return response;
     }
@@ -81,7 +92,8 @@ final class RuleChangesIT {
     void aSocketLosesOnlyWhatItMayNoLongerRead() throws Exception {
         create("lost");
         create("kept");
-        try (Socket socket = issuer.socket(token,
+        try (Socket socket = issuer.socket(
+                token,
                 "{'type':'sub','id':1,'topic':'lost'" + CREDIT,
                 "{'type':'table','id':2,'topic':'lost'" + CREDIT,
                 "{'type':'watch','id':3,'topic':'lost'}",
@@ -115,10 +127,13 @@ final class RuleChangesIT {
     void aReaderOfADurableStreamGetsNoFurtherMessage() throws Exception {
         create("durable", "durable.streams.enable", "true");
         String path = "/v1/topics/durable/streams/one";
-        Eventually.eventually(() -> assertThat(Http.send(issuer.request(token, "PUT", path, "")).statusCode()).isIn(200, 201));
+        Eventually.eventually(() -> assertThat(
+                        Http.send(issuer.request(token, "PUT", path, "")).statusCode())
+                .isIn(200, 201));
         var response = events(path + "?offset=-1&live=sse");
         forbidReading("durable");
-        assertThat(Http.send(issuer.request(token, "POST", path, "'secret'")).statusCode()).isIn(200, 204);
+        assertThat(Http.send(issuer.request(token, "POST", path, "'secret'")).statusCode())
+                .isIn(200, 204);
 
         assertThat(response.body()).noneMatch(line -> line.contains("secret"));
     }

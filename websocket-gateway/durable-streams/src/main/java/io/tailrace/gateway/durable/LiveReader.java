@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.durable;
 
-import java.util.function.BooleanSupplier;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.login.Login;
@@ -19,6 +18,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -64,8 +64,8 @@ final class LiveReader implements KeepAliveConnection {
             LoopDependencies shared,
             DurableStreams streams,
             Function<StreamRequest, Future<StreamReply>> reads,
- BooleanSupplier isAllowed) {
- this.isAllowed = isAllowed;
+            BooleanSupplier isAllowed) {
+        this.isAllowed = isAllowed;
         this.ctx = ctx;
         this.response = ctx.response();
         this.shared = shared;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.durable;
 
-import java.util.Set;
 import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -35,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -256,8 +256,14 @@ public final class StreamRoutes {
 
     private LiveReader liveReader(RoutingContext ctx, Target target) {
         Set<Acl> admittedBy = shared.topics().rules();
-        return new LiveReader(ctx, shared, streams, this::poll,
-                () -> target.isPublic || shared.topics().rules() == admittedBy || Login.visitor(ctx).may(AclOperation.READ, target.topic));
+        return new LiveReader(
+                ctx,
+                shared,
+                streams,
+                this::poll,
+                () -> target.isPublic
+                        || shared.topics().rules() == admittedBy
+                        || Login.visitor(ctx).may(AclOperation.READ, target.topic));
     }
 
     private Future<StreamReply> poll(StreamRequest request) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
-import org.apache.kafka.common.acl.AclOperation;
-import java.util.Set;
 import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Grant;
@@ -44,8 +42,10 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -264,7 +264,8 @@ final class SocketSubscriptions {
             Optional<String> group = Optional.ofNullable(groups.get(id)).map(GroupSubscription::group);
             // Stored batches need no check of their own: they have all keys, so any token for keys loses some.
             Optional<String> refusal = allowed == null || !allowed.hasKeysOf(shown)
-                    ? Optional.of("the token or the rules no longer open the same records; subscribe again to what they open")
+                    ? Optional.of(
+                            "the token or the rules no longer open the same records; subscribe again to what they open")
                     : refusal(visitor, host.topic(), group, false);
             if (refusal.isPresent()) {
                 close(id);

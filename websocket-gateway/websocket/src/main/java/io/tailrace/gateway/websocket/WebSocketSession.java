@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.websocket;
 
-import java.util.Set;
-import io.tailrace.cluster.access.Acl;
 import io.netty.buffer.ByteBuf;
+import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.access.GroupedPrincipal;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.frames.FrameSocket;
@@ -32,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
