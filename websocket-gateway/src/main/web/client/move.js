@@ -62,7 +62,12 @@ export class Move {
   #dial() {
     const url = this.#urls[this.#attempts++ % this.#urls.length];
     this.#after(Math.min(OPEN_MS, HEAD_START_MS * this.#attempts), () => this.#retry());
-    const socket = (this.#socket = this.#owner.open(url));
+    try {
+      this.#socket = this.#owner.open(url);
+    } catch {
+      return this.#retry(); // the page's security policy forbids this address
+    }
+    const socket = this.#socket;
     socket.onopen = () => this.#socket === socket && this.#flush(() => this.#greet(socket, url));
     socket.onclose = socket.onupgrade = socket.onmessage = () => this.#socket === socket && this.#retry();
     socket.onerror = () => {};

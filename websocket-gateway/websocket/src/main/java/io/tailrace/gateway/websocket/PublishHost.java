@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.websocket;
 
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.log.Publisher;
@@ -31,8 +32,10 @@ final class PublishHost implements PublishSession.Client {
 
     private static final Logger LOG = LoggerFactory.getLogger(PublishHost.class);
 
-    /** The pause before a write is retried. */
+    /** The pause before a write is retried at the same leader. */
     private static final long WAIT_MS = 250;
+
+    private static final long LEADER_CHECK_MS = 25;
 
     private static final short INIT_PRODUCER_ID_VERSION = 4;
 
@@ -102,6 +105,11 @@ final class PublishHost implements PublishSession.Client {
      * lock, so they keep their order; the other effects run afterwards.
      */
     private void perform(Supplier<List<PublishEffect>> step) {
+        perform(step, PartitionImage.NO_LEADER);
+    }
+
+    /** @param triedLeader the node that got the write whose outcome this step handles */
+    private void perform(Supplier<List<PublishEffect>> step, int triedLeader) {
         List<PublishEffect> others = new ArrayList<>();
         synchronized (session) {
             for (PublishEffect effect : step.get()) {
@@ -119,18 +127,33 @@ final class PublishHost implements PublishSession.Client {
                 }
             }
         }
-        others.forEach(this::perform);
+        others.forEach(effect -> perform(effect, triedLeader));
     }
 
-    private void perform(PublishEffect effect) {
+    private void perform(PublishEffect effect, int triedLeader) {
         switch (effect) {
             case PublishEffect.Tell it -> {}
             case PublishEffect.Probe it -> {}
             case PublishEffect.AskProducer it -> askProducer();
             case PublishEffect.Write it -> write(it);
             case PublishEffect.Wait it ->
-                shared.loop().vertx().setTimer(WAIT_MS, due -> on(new PublishEvent.Due(it.lane())));
+                retry(it.lane(), triedLeader, WAIT_MS);
         }
+    }
+
+    /** Retries after a pause, which ends early if the partition has another leader, as after a handover. */
+    private void retry(Lane lane, int triedLeader, long leftMs) {
+        shared.loop().vertx().setTimer(LEADER_CHECK_MS, due -> {
+            if (leftMs <= LEADER_CHECK_MS || leader(lane) != triedLeader) {
+                on(new PublishEvent.Due(lane));
+            } else {
+                retry(lane, triedLeader, leftMs - LEADER_CHECK_MS);
+            }
+        });
+    }
+
+    private int leader(Lane lane) {
+        return find(lane).filter(it -> lane.partition() < it.partitions().size()).map(it -> it.partitions().get(lane.partition()).leader()).orElse(PartitionImage.NO_LEADER);
     }
 
     private void askProducer() {
@@ -156,13 +179,14 @@ final class PublishHost implements PublishSession.Client {
     private void write(PublishEffect.Write write) {
         Lane lane = write.lane();
         int count = write.records().size();
+        int leader = leader(lane);
         find(lane)
                 .map(topic -> shared.loop()
                         .publisher()
                         .write(topic, lane.partition(), write.producerId(), write.sequence(), write.records()))
                 .orElseGet(() -> Future.succeededFuture(
                         new Publisher.Outcome.Refused(ErrorCode.UNKNOWN_TOPIC, "the topic is gone")))
-                .onSuccess(outcome -> on(event(lane, count, outcome)));
+                .onSuccess(outcome -> perform(() -> session.step(event(lane, count, outcome)), leader));
     }
 
     private Optional<TopicImage> find(Lane lane) {
