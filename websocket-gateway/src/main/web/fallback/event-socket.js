@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The fallback for nodes without long polling: it translates frames into server-sent events and POST, with one request for each subscription.
 
+import { UNKNOWN_VISITOR } from '../client/close-codes.js';
 import { joined, part, places } from '../client/resume-token.js';
 
 const LIMITS = { frameBytes: 2 << 20, subscriptions: 128, publishRecords: 256, publishBytes: 2 << 20, pingMs: 25_000 };
@@ -10,9 +11,6 @@ const MOST_STREAMS = 4;
 
 /** How often the client asks for the members of a topic. */
 const WATCH_MS = 3_000;
-
-/** The close code for a token that the server does not know. */
-const UNKNOWN_VISITOR = 4401;
 
 /** HEAD checks only the login here, for any name of a topic. Unlike /v1/topics, proxies for pages pass this route on. */
 const LOGIN_PATH = 'topics/-/records';

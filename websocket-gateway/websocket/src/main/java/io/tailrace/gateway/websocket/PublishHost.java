@@ -136,8 +136,7 @@ final class PublishHost implements PublishSession.Client {
             case PublishEffect.Probe it -> {}
             case PublishEffect.AskProducer it -> askProducer();
             case PublishEffect.Write it -> write(it);
-            case PublishEffect.Wait it ->
-                retry(it.lane(), triedLeader, WAIT_MS);
+            case PublishEffect.Wait it -> retry(it.lane(), triedLeader, WAIT_MS);
         }
     }
 
@@ -153,7 +152,10 @@ final class PublishHost implements PublishSession.Client {
     }
 
     private int leader(Lane lane) {
-        return find(lane).filter(it -> lane.partition() < it.partitions().size()).map(it -> it.partitions().get(lane.partition()).leader()).orElse(PartitionImage.NO_LEADER);
+        return find(lane)
+                .filter(it -> lane.partition() < it.partitions().size())
+                .map(it -> it.partitions().get(lane.partition()).leader())
+                .orElse(PartitionImage.NO_LEADER);
     }
 
     private void askProducer() {
