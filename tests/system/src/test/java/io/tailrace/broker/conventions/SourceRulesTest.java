@@ -109,7 +109,7 @@ final class SourceRulesTest {
     void noClassHasAVagueName() {
         assertThat(SOURCES.stream().filter(JAVA).map(Source::path))
                 .filteredOn(path -> !path.endsWith("/reactor/TransactionManager.java")) // as Reactor Kafka has it
-                .filteredOn(path -> !path.endsWith("/ratis/util/LogUtils.java")) // replaces the class of that name
+                .filteredOn(path -> !path.endsWith("ratis/util/LogUtils.java")) // replaces the class of that name
                 .noneMatch(path -> VAGUE.matcher(path).find());
     }
 

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,18 +27,24 @@ final class LargeHeapIT {
 
     private static final long LIVE_MIB = Long.getLong("tailrace.heap.mib", 2_048);
     private static final int PAGES_PER_ROUND = 4;
-    private static final AtomicInteger PREFIXES = new AtomicInteger();
+    private static final AtomicInteger KEYS = new AtomicInteger();
+
+    /** These give a subscription 10 KB of small objects, so that 1,600 pages take 2 GiB. */
+    private static final String TESTS = IntStream.range(0, 16)
+            .mapToObj(i -> "'a.b.c.d.e.f.g.h.i." + i + "':1")
+            .collect(Collectors.joining(",", "{", "}"));
 
     @Test
     void theNodeIsNeverFenced(@TempDir Path dir) throws Exception {
         SafepointLog log =
                 new SafepointLog(Path.of("target", "large-heap-pauses.log").toAbsolutePath());
-        try (ClusterProcesses cluster = new ClusterProcesses(dir, 3)) {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, Integer.getInteger("tailrace.heap.nodes", 3))) {
             // The initial size is that of a heap which follows the machine.
             GatewayNode node = GatewayNode.start(
                     cluster, 1, GatewayNode.launcher("-Xms144m -Xmx" + 4 * LIVE_MIB + "m " + log.flag()), null);
-            GatewayNode.start(cluster, 2, NodeJvm.tailrace(NodeJvm.SMALL), null);
-            GatewayNode.start(cluster, 3, NodeJvm.tailrace(NodeJvm.SMALL), null);
+            for (int peer = 2; peer <= cluster.size(); peer++) {
+                GatewayNode.start(cluster, peer, NodeJvm.tailrace(NodeJvm.SMALL), null);
+            }
             node.awaitHealthy();
             Crowd.prepare(node);
             try (HealthyClients healthy = new HealthyClients(node);
@@ -69,11 +76,10 @@ final class LargeHeapIT {
         }
     }
 
-    /** Subscriptions to a prefix keep state for each partition, so a few thousand pages suffice. */
     private static void addPage(Crowd crowd) throws IOException {
         String[] frames = IntStream.range(0, 128)
-                .mapToObj(id ->
-                        Crowd.frame("sub", id, "wide", "'filter':{'keyPrefix':'" + PREFIXES.incrementAndGet() + "-'}"))
+                .mapToObj(id -> Crowd.frame(
+                        "sub", id, "narrow", "'filter':{'key':'" + KEYS.incrementAndGet() + "','json':" + TESTS + "}"))
                 .toArray(String[]::new);
         assertThat(crowd.open(frames)).isNotNull();
     }

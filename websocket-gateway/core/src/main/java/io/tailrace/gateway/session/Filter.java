@@ -24,7 +24,8 @@ public record Filter(
 
     public static final Filter ALL = new Filter(null, null, List.of(), List.of());
 
-    private static final long TEST_BYTES = 150;
+    private static final long TEST_BYTES = 100;
+    private static final long PATH_STEP_BYTES = 48;
 
     public Filter {
         headers = List.copyOf(headers);
@@ -82,7 +83,10 @@ public record Filter(
             bytes += TEST_BYTES + 2L * test.name.length() + test.value.remaining();
         }
         for (FieldTest test : fields) {
-            bytes += TEST_BYTES * test.path.size() + (test.operand instanceof String text ? 2L * text.length() : 0);
+            bytes += TEST_BYTES + (test.operand instanceof String text ? 2L * text.length() : 0);
+            for (String step : test.path) {
+                bytes += PATH_STEP_BYTES + step.length();
+            }
         }
         return bytes;
     }

@@ -13,9 +13,6 @@ public interface Delivery {
     /** The heap for each further key of a filter. */
     int KEY_BYTES = 200;
 
-    /** The length of a filter's key that the heap of a subscription includes. */
-    int USUAL_KEY_LENGTH = 64;
-
     /** Reserves the memory of a subscription, or returns null if the node or the user has none left. */
     static GatewayMemory.@Nullable Reservation tryReserve(Visitor visitor, Filter filter, int partitions) {
         return GatewayMemory.ofThisProcess()
