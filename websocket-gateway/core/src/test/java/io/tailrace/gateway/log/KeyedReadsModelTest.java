@@ -71,6 +71,28 @@ final class KeyedReadsModelTest {
         finish();
     }
 
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aNewViewGetsTheRecordsOfReadsThatWereAlreadyRunning(long seed) {
+        Random random = new Random(seed);
+        cluster = new SimGateways(VERTX, random, 1, 1 << 20);
+        cluster.locatesBesideLink = true;
+        IntStream.range(0, ALL_LOOPS).forEach(loop -> subscribe("old", loop, LATEST));
+        for (int round = 0; round < 60; round++) {
+            for (int step = 0; step < 8; step++) {
+                if (step == 2) {
+                    subscribe(random.nextBoolean() ? "*" : "k" + round, random.nextInt(ALL_LOOPS), LATEST);
+                }
+                cluster.sim.run(random.nextInt(30));
+                cluster.partitions.getFirst().append(List.of(random.nextInt(3) == 0 ? "old" : "k" + round), 0, Compression.NONE, false);
+            }
+            cluster.sim.settle(0);
+            subscribers.getLast().assertHasAll();
+            subscribers.removeLast().disconnect();
+        }
+        finish();
+    }
+
     private void act(Random random) {
         SimSubscriber subscriber = subscribers.get(random.nextInt(subscribers.size()));
         SimPartition log = cluster.partitions.get(random.nextInt(cluster.partitions.size()));

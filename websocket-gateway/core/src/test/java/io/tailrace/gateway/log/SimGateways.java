@@ -51,6 +51,9 @@ final class SimGateways implements MetadataView {
     boolean losesRequest;
     boolean losesResponse;
 
+    /** True if look-ups can overtake new keys, as they do when a follower serves the reads. */
+    boolean locatesBesideLink;
+
     private final SimLoops.Loop shard;
     private final SimLoops.Loop serverLoop;
     private final ClusterImage image;
@@ -162,7 +165,7 @@ final class SimGateways implements MetadataView {
         @Override
         @SuppressWarnings("unchecked") // each request has its own type of reply
         public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
-            Future<?> reply = link != null && request instanceof ListOffsets list
+            Future<?> reply = link != null && !locatesBesideLink && request instanceof ListOffsets list
                     ? link.locate(partition, list.parts().getFirst().timestamp())
                             .otherwise(ListOffsets.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER))
                             .map(it -> new ListOffsets.Reply(List.of(it)))

@@ -25,6 +25,9 @@ final class SimLoops {
     private final Queue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::dueMs));
     private long nowMs = 1;
 
+    /** For a while, this loop runs only if no other can. */
+    private Loop slow;
+
     SimLoops(Random random) {
         this.random = random;
     }
@@ -88,7 +91,11 @@ final class SimLoops {
 
     void run(int turns) {
         for (int i = 0; i < turns && !busy.isEmpty(); i++) {
-            Loop loop = busy.get(random.nextInt(busy.size()));
+            if (random.nextInt(30) == 0) {
+                slow = busy.get(random.nextInt(busy.size()));
+            }
+            int turn = random.nextInt(busy.size());
+            Loop loop = busy.get(busy.get(turn) == slow ? (turn + 1) % busy.size() : turn);
             Runnable task = loop.tasks.remove();
             if (loop.tasks.isEmpty()) {
                 busy.remove(loop);

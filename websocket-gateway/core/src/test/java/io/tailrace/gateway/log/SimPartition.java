@@ -163,7 +163,11 @@ final class SimPartition {
         }
         List<MemoryRecords> found = new ArrayList<>();
         int size = 0;
-        for (MemoryRecords records : batches) {
+        int first = batches.size();
+        while (first > 0 && (first == batches.size() || batches.get(first).firstBatch().baseOffset() >= offset)) {
+            first--;
+        }
+        for (MemoryRecords records : batches.subList(first, batches.size())) {
             RecordBatch batch = records.firstBatch();
             if (batch.baseOffset() < offset
                     && part.lastFetchedEpoch() >= 0
