@@ -79,11 +79,8 @@ public final class NodeReads {
                     "tailrace-gateway-reads", Math.clamp(runtime.availableProcessors(), 2, MAX_WORKERS)));
             server = new ReadServer(
                     new OwnShards(bus), recent, metadata, workers, Later.on(loop), runtime.maxMemory() / 32);
-            // A node drops a request without a receiver, but rejects an unknown codec at once.
-            NodeChannel<Message, Message> opened =
-                    NodeChannel.withCodec(vertx, metadata, Addresses::reads, Message.class, "tailrace.reads");
-            opened.serve(nodeId, this::answer);
-            channel = opened;
+            channel = NodeChannel.withCodec(
+                    vertx, metadata, Addresses::reads, Message.class, "tailrace.reads", nodeId, this::answer);
         });
     }
 

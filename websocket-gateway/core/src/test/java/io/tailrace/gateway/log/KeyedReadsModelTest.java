@@ -84,7 +84,9 @@ final class KeyedReadsModelTest {
                     subscribe(random.nextBoolean() ? "*" : "k" + round, random.nextInt(ALL_LOOPS), LATEST);
                 }
                 cluster.sim.run(random.nextInt(30));
-                cluster.partitions.getFirst().append(List.of(random.nextInt(3) == 0 ? "old" : "k" + round), 0, Compression.NONE, false);
+                cluster.partitions
+                        .getFirst()
+                        .append(List.of(random.nextInt(3) == 0 ? "old" : "k" + round), 0, Compression.NONE, false);
             }
             cluster.sim.settle(0);
             subscribers.getLast().assertHasAll();

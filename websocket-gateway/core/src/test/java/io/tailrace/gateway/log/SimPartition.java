@@ -164,7 +164,8 @@ final class SimPartition {
         List<MemoryRecords> found = new ArrayList<>();
         int size = 0;
         int first = batches.size();
-        while (first > 0 && (first == batches.size() || batches.get(first).firstBatch().baseOffset() >= offset)) {
+        while (first > 0
+                && (first == batches.size() || batches.get(first).firstBatch().baseOffset() >= offset)) {
             first--;
         }
         for (MemoryRecords records : batches.subList(first, batches.size())) {
