@@ -175,6 +175,9 @@ public final class TransactionMachine
 
     private static Begun begun(
             Begin request, long producerId, short epoch, Succession succession, Turn<TransactionAnswer, Decided> turn) {
+        if (producerId < 0) {
+            return Begun.refused(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        }
         turn.persist(TransactionRecords.written(Transaction.begun(
                 request.transactionalId(), producerId, epoch, request.timeoutMs(), succession, turn.nowMs())));
         return new Begun(Errors.NONE, producerId, epoch);

@@ -32,7 +32,7 @@ public sealed interface TransactionRequest {
      * @param producerId the producer's current id, if it only wants the next epoch (KIP-360); else -1
      * @param producerEpoch its current epoch
      * @param freshProducerId an unused producer id, which is assigned if the transactional id is new or its epoch is
-     *     exhausted
+     *     exhausted; or -1 if the node has none
      * @param connectionId the connection of the request
      */
     record Begin(

@@ -33,6 +33,17 @@ final class TransactionMachineTest {
     }
 
     @Test
+    void onlyANewTransactionalIdNeedsAFreshProducerId() {
+        TransactionRequest.Begin withoutId =
+                new TransactionRequest.Begin(TransactionHarness.ID, 1_000, -1, (short) -1, -1, 1);
+        assertThat(harness.ask(withoutId, Begun.class).error()).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+
+        begin();
+
+        assertThat(harness.ask(withoutId, Begun.class)).isEqualTo(new Begun(Errors.NONE, 100, (short) 1));
+    }
+
+    @Test
     void commits() {
         Begun producer = begin();
         assertThat(add(producer, FIRST)).isEqualTo(Errors.NONE);

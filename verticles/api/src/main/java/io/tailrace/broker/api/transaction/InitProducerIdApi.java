@@ -55,6 +55,11 @@ public record InitProducerIdApi(
         }
         return producerIds
                 .next()
+                // A known transactional id keeps its producer id, so it can restart without a controller.
+                .recover(failure ->
+                        request.transactionalId() != null && failure instanceof ProducerIds.UnavailableException
+                                ? Future.succeededFuture((long) NONE)
+                                : Future.failedFuture(failure))
                 .compose(id -> request.transactionalId() == null
                         ? Future.succeededFuture(response(id, (short) 0))
                         : begin(context, request, id))
