@@ -46,7 +46,7 @@ public final class Bench {
 
         /** Returns true if the clients of all workloads can use TLS. */
         public boolean supportsTls() {
-            return Suite.of(workloads, scale).stream().allMatch(it -> it.isPaired() || it instanceof MemoryWorkload);
+            return Suite.of(workloads, scale).stream().allMatch(it -> it.isPaired() || it instanceof MemoryWorkload || it instanceof ColdWorkload);
         }
 
         /**
@@ -54,7 +54,7 @@ public final class Bench {
          * retention only every few minutes.
          */
         public boolean needsRetention() {
-            return workloads.contains(Suite.FLOOD) || workloads.contains(Suite.RETENTION);
+            return workloads.contains(Suite.FLOOD) || workloads.contains(Suite.COLD) || workloads.contains(Suite.RETENTION);
         }
 
         private int maxWarmUps() {
@@ -65,7 +65,7 @@ public final class Bench {
             return new BenchRounds.Rules(
                     rounds.orElse(workload.rounds()),
                     workload.isPaired() ? Math.max(0, warmUps.orElse(workload.warmUpRounds())) : 0,
-                    othersShare.orElse(ownBrokers && !workload.isPaired() ? 0.05 : 1));
+                    othersShare.orElse(ownBrokers && workload.needsIdleMachine() ? 0.05 : 1));
         }
     }
 
@@ -156,14 +156,13 @@ public final class Bench {
     private static List<String> runnable(List<Target> targets, List<String> names, PrintStream err) {
         List<String> runnable = new ArrayList<>(names);
         int nodes = targets.stream().mapToInt(Target::nodes).min().orElse(0);
-        boolean startable =
-                targets.stream().allMatch(target -> target.startCommand().isPresent());
+        
         for (String name : names) {
             Workload workload = Suite.of(List.of(name), 1).getFirst();
             if (workload.nodes() > nodes) {
                 runnable.remove(name);
                 err.println(name + ": left out, as not every target is a cluster");
-            } else if (workload.startsBroker() && !startable) {
+            } else if (!targets.stream().allMatch(workload::canStart)) {
                 runnable.remove(name);
                 err.println(name + ": left out, as not every broker has a start command");
             }

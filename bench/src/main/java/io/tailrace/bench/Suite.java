@@ -42,7 +42,8 @@ public final class Suite {
     private static final int RECORDS_PER_BATCH_100B = 560;
 
     static final String FLOOD = "flood";
-    static final String RETENTION = "retention";
+    static final String COLD = "cold";
+static final String RETENTION = "retention";
 
     private static final Load BULK = new Load(1, 1, 12, 1000, false, 5);
     private static final Load SMALL = new Load(1, 1, 12, 100, false, 5);
@@ -65,11 +66,11 @@ public final class Suite {
 
     /**
      * Returns the workloads that run by default against brokers that are already running. This excludes the
-     * {@linkplain Workload#isPaired paired} workloads, because they take long.
+     * {@linkplain Workload#isPaired paired} workloads, because they take long, and {@code cold}.
      */
     public static List<String> forRunningBrokers() {
         return all(1).entrySet().stream()
-                .filter(entry -> !entry.getValue().get().isPaired())
+                .filter(entry -> !entry.getValue().get().isPaired() && !entry.getKey().equals(COLD))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -110,7 +111,8 @@ public final class Suite {
     private static Map<String, Supplier<Workload>> all(double scale) {
         Map<String, Supplier<Workload>> all = new LinkedHashMap<>();
         all.put("start", () -> new StartWorkload("empty"));
-        all.put("killed", () -> new RestartWorkload("killed.2000", 2000, 10, true));
+        all.put(COLD, () -> new ColdWorkload((long) (10_000 * scale)));
+all.put("killed", () -> new RestartWorkload("killed.2000", 2000, 10, true));
         all.put("restart", () -> new RestartWorkload("restart.5000", 5000, 1, false));
         all.put(
                 "1k",

@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param clientSettings settings that every client needs, such as those for TLS
  * @param folders the folders that contain the nodes' data, if they are known
  * @param isVariant true for this build in another setup, such as with Kafka's promise. It gets ratios of its own
+ * @param members each node with its own start command, if the bench has prepared the nodes
  */
 public record Target(
         String name,
@@ -26,7 +27,7 @@ public record Target(
         Optional<String> startCommand,
         Map<String, String> clientSettings,
         List<Path> folders,
-        boolean isVariant) {
+        boolean isVariant, List<Target> members) {
 
     public Target {
         pids = List.copyOf(pids);
@@ -35,8 +36,10 @@ public record Target(
     }
 
     public Target(String name, String bootstrap, List<Long> pids, Optional<String> startCommand) {
-        this(name, bootstrap, pids, startCommand, Map.of(), List.of(), false);
+        this(name, bootstrap, pids, startCommand, Map.of(), List.of(), false, List.of());
     }
+
+    Target withPids(List<Long> started) { return new Target(name, bootstrap, started, startCommand, clientSettings, folders, isVariant, members); }
 
     /**
      * Returns the replication factor for workloads that adapt to the cluster's size: one replica per node, at most

@@ -24,7 +24,7 @@ final class GatewayBenchCommand {
             List.of("--http", "--self", "--pid", "--full-rate", "--linger", "--compress");
 
     private static final List<String> PEER_OPTIONS =
-            List.of("--rounds", "--warm", "--broadcasts", "--option", "--cores", "--dir");
+            List.of("--rounds", "--warm", "--broadcasts", "--option", "--cores", "--dir", "--tls");
 
     private GatewayBenchCommand() {}
 
@@ -83,7 +83,8 @@ final class GatewayBenchCommand {
                         "LIST",
                         "with --peer: the cores of the servers, such as 0,2-3, or 'all' to share them with the load (default: half)"),
                 Option.of("--dir", "FOLDER", "with --peer: the parent of the servers' data (default: /var/tmp)"),
-                Option.flag("--json", "print JSON"));
+                Option.flag("--tls", "with --peer: clients connect with TLS, each time by a full handshake"),
+Option.flag("--json", "print JSON"));
     }
 
     private static int run(Invocation call) throws Exception {
@@ -121,7 +122,7 @@ final class GatewayBenchCommand {
                     call.pairs("--option"),
                     new LocalServer.Place(
                             BenchCommand.dataParent(call),
-                            CoreSplit.of(call.value("--cores").orElse(""))),
+                            CoreSplit.of(call.value("--cores").orElse("")), call.has("--tls")),
                     BenchCommand.typed("bench gateway", call),
                     call.has("--json"));
             PeerBench.run(plan, call.out(), call.err());

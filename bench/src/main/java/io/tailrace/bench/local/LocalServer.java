@@ -27,15 +27,15 @@ public final class LocalServer implements AutoCloseable {
 
     private static final long START_TIMEOUT_S = 180;
 
-    /** The folder for the data of all servers, and their cores. */
-    public record Place(Path parent, CoreSplit cores) {
+    /** The folder for the data of all servers, their cores, and whether their HTTP ports use TLS. */
+    public record Place(Path parent, CoreSplit cores, boolean tls) {
 
         /** Moves this process to the cores of the load, and returns the test conditions by their heading. */
         public Map<String, String> enter() throws IOException, InterruptedException {
             Map<String, String> facts = new LinkedHashMap<>();
             facts.put("machine", MachineFacts.machine());
             facts.put("cores", cores.description());
-            try (LocalServer unstarted = new LocalServer(this)) {
+            try (LocalServer unstarted = new LocalServer(new Place(parent, cores, false))) {
                 facts.put("disk", MachineFacts.disk(unstarted.folder));
             }
             cores.pinLoad();
@@ -48,16 +48,20 @@ public final class LocalServer implements AutoCloseable {
     private final Path folder;
     private final Cleanup cleanup = new Cleanup();
     private final ExitHook exitHook;
-    private long pid;
+    private final Optional<LocalCertificate> certificate;
+private long pid;
 
     /** Creates the folder and picks the ports. It starts nothing. */
-    public LocalServer(Place place) throws IOException {
+    public LocalServer(Place place) throws IOException, InterruptedException {
         cores = place.cores();
         layout = Layout.find(1, HOST, false, new HashSet<>());
         folder = Files.createTempDirectory(place.parent().toAbsolutePath(), "tailrace-bench-");
         cleanup.add(() -> OwnBrokers.deleteFolder(folder));
         exitHook = new ExitHook(cleanup, folder);
-    }
+certificate = place.tls() ? Optional.of(LocalCertificate.in(folder)) : Optional.empty(); }
+
+/** Returns the certificate that the HTTP port must present, or empty if it is plain. */
+public Optional<LocalCertificate> certificate() { return certificate; }
 
     /** Returns the working directory of the process. */
     public Path folder() {
@@ -83,11 +87,12 @@ public final class LocalServer implements AutoCloseable {
     }
 
     /** Starts a Tailrace node without waiting until it is ready. Returns the target to which Kafka clients connect. */
-    public Target start(TailraceNode build, Map<String, String> settings) throws IOException {
+    public Target start(TailraceNode build, Map<String, String> settings) throws IOException, InterruptedException {
         Map<String, String> all = new LinkedHashMap<>(settings);
         all.put("http.host", HOST);
         all.put("http.port", Integer.toString(httpPort()));
-        return launch(build.prepare(folder, layout, 1, all, cores));
+        certificate.ifPresent(it -> it.settings("keystore").forEach((key, value) -> all.put("listener.name.http." + key, value)));
+return launch(build.prepare(folder, layout, 1, all, cores));
     }
 
     private Target launch(String script) throws IOException {

@@ -4,7 +4,6 @@ package io.tailrace.bench.local;
 import io.tailrace.bench.Bench;
 import io.tailrace.bench.Cleanup;
 import io.tailrace.bench.Clients;
-import io.tailrace.bench.Programs;
 import io.tailrace.bench.StartedBroker;
 import io.tailrace.bench.Target;
 import java.io.IOException;
@@ -45,7 +44,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
 
     static final String RETENTION_INTERVAL = "log.retention.check.interval.ms";
 
-    private static final String PASSWORD = "bench-only";
+    
 
     /**
      * The brokers to start.
@@ -119,7 +118,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     public static OwnBrokers prepare(Choice choice, Bench.Plan plan, PrintStream err)
             throws IOException, InterruptedException {
         if (choice.tls() && !plan.supportsTls()) {
-            throw new IllegalArgumentException("--tls is only for the paired workloads, such as --only bulk,services");
+            throw new IllegalArgumentException("--tls is only for cold and the paired workloads, such as --only bulk,services");
         }
         Map<String, Build> builds = builds(choice.peers(), err);
         if (!choice.disks().isEmpty()) {
@@ -188,23 +187,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         choice.cores().pinLoad();
     }
 
-    /**
-     * Returns the settings for a {@code keystore} or {@code truststore} with the one self-signed certificate of this
-     * run. The first call creates it.
-     */
-    private Map<String, String> certificate(String kind) throws IOException, InterruptedException {
-        String store = folder.resolve("tls.p12").toString();
-        if (!Files.exists(Path.of(store))) {
-            List<String> command = new ArrayList<>(List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-genkeypair"));
-            String names = "SAN=dns:localhost,ip:" + Layout.HOST + ",ip:" + Layout.RELAY_HOST;
-            command.addAll(List.of("-keyalg", "EC", "-dname", "CN=localhost", "-ext", names));
-            command.addAll(List.of("-keystore", store, "-storetype", "PKCS12", "-storepass", PASSWORD));
-            Programs.run(command.toArray(String[]::new));
-        }
-        String prefix = "ssl." + kind;
-        return Map.of(prefix + ".type", "PKCS12", prefix + ".location", store, prefix + ".password", PASSWORD);
-    }
+    private Map<String, String> certificate(String kind) throws IOException, InterruptedException { return LocalCertificate.in(folder).settings(kind); }
 
     private Layout addSide(String wantedName, Build build, String peerHost) throws IOException, InterruptedException {
         Layout layout = Layout.find(choice.nodes(), peerHost, choice.tls(), ports);
@@ -257,7 +240,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
                         : side.nodes().getFirst().target().startCommand(),
                 clientSettings,
                 side.nodes().stream().map(Node::folder).toList(),
-                side.isUnsynced());
+                side.isUnsynced(), side.nodes().stream().map(Node::target).toList());
     }
 
     /** Returns the test conditions for the report, such as the machine and the disk, keyed by their heading. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.bench.local;
 
+import io.tailrace.bench.Programs;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Starts a Tailrace node from its jar, with the flags that {@code bin/tailrace} gives the JVM on a small machine.
+ * Starts a Tailrace node from its jar, with the flags that {@code bin/tailrace} gives the JVM on this machine.
  *
  * @param program the path of a {@code tailrace.jar} that lies beside its libraries, or a class path
  * @param home the folder that has {@code bin/jvm}
@@ -25,7 +26,8 @@ import java.util.stream.Stream;
 public record TailraceNode(String program, Path home, boolean isUnsynced) implements Build {
 
     private static final String MAIN = "io.tailrace.broker.Main";
-    private static final int AOT_CACHE = 25;
+    private static final String SIZE_FLAGS = "--size-flags";
+private static final int AOT_CACHE = 25;
     /** Matches a default that {@code bin/tailrace} exports for the C library. Builds differ in these. */
     private static final Pattern MALLOC_SETTING = Pattern.compile("(MALLOC_\\w+):-(\\d+)");
 
@@ -99,8 +101,7 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
     }
 
     @Override
-    public String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores)
-            throws IOException {
+    public String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores) throws IOException, InterruptedException {
         Map<String, String> all = new LinkedHashMap<>();
         all.put("listeners", layout.listeners(id));
         all.put("http.port", "0");
@@ -120,7 +121,7 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
             all.put("cluster.tls", "off");
         }
         List<String> command = new ArrayList<>(cores.prefix());
-        command.addAll(launcher());
+        command.addAll(launcher(cores));
         command.add("start");
         all.forEach((key, value) -> command.addAll(List.of("-o", key + "=" + value)));
         return StartScript.of(folder, "", command);
@@ -130,7 +131,7 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
      * Returns the java command without the program's arguments. It bypasses {@code bin/tailrace}, which would build a
      * class archive during the measurement.
      */
-    private List<String> launcher() throws IOException {
+    private List<String> launcher(CoreSplit cores) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("env"));
         Path script = home.resolve("bin/tailrace");
         if (Files.isRegularFile(script)) {
@@ -143,6 +144,7 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
         if (hasFlags(home)) {
             command.add("@" + home.resolve("bin/jvm/common"));
             command.add("@" + home.resolve("bin/jvm/broker"));
+command.addAll(sizeFlags(script, cores));
         }
         int java = Runtime.version().feature();
         if (java >= 22) {
@@ -164,7 +166,16 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
         return command;
     }
 
-    static String java() {
+    /** Returns the heap, buffers and collector that the launcher chooses for these cores. Before 0.6.0, the flag files had them. */
+private static List<String> sizeFlags(Path script, CoreSplit cores) throws IOException, InterruptedException {
+if (!Files.isRegularFile(script) || !Files.readString(script).contains(SIZE_FLAGS)) { return List.of(); }
+List<String> command = new ArrayList<>(cores.prefix());
+// The variables of this process are meant for the load.
+command.addAll(List.of("env", "-i", "PATH=" + System.getenv("PATH"), "sh", script.toString(), SIZE_FLAGS));
+return Programs.run(command.toArray(String[]::new)).lines().toList();
+}
+
+static String java() {
         return Path.of(System.getProperty("java.home"), "bin", "java").toString();
     }
 

@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class TailraceNodeTest {
@@ -22,7 +24,14 @@ class TailraceNodeTest {
         assertThat(script(TailraceNode.ours())).doesNotContain("log.flush.interval.messages", "cluster.tls");
     }
 
-    private String script(Build build) throws Exception {
+    @Test @DisabledOnOs(OS.WINDOWS)
+void getsTheSizesThatItsLauncherChooses() throws Exception {
+TailraceNode ofCheckout = new TailraceNode("classes", Path.of("..").toAbsolutePath(), false);
+
+assertThat(script(ofCheckout)).containsPattern("bin/jvm/broker' .*'-Xmx\\d+m' '-XX:MaxDirectMemorySize=\\d+m'");
+}
+
+private String script(Build build) throws Exception {
         Layout cluster = new Layout(List.of(10_000, 10_005, 10_010), Layout.HOST, false);
         return build.prepare(dir, cluster, 1, Map.of(), CoreSplit.of("all"));
     }

@@ -16,9 +16,9 @@ final class CentrifugoServer implements PushServer {
     private static final String CONFIG =
             """
             {
-              "http_server": {"address": "%1$s", "port": %2$d},
+              "http_server": {"address": "%1$s", "port": %2$d, "tls": %5$s},
               "http_api": {"key": "%3$s"},
-              "client": {"allowed_origins": ["http://%1$s:%2$d"], "token": {"hmac_secret_key": "%3$s"}},
+              "client": {"allowed_origins": ["%6$s"], "token": {"hmac_secret_key": "%3$s"}},
               "channel": {
                 "without_namespace": {"%4$s": true, "force_recovery": true, "history_size": 100, "history_ttl": "1h"}
               },
@@ -46,12 +46,13 @@ final class CentrifugoServer implements PushServer {
 
     private CentrifugoServer(LocalServer process, Use use, String program) throws Exception {
         this.use = use;
-        backend = new HttpBackend(process.httpPort(), "X-API-Key", secret);
-        endpoint = ClientSocket.Endpoint.of(process.httpPort(), "/connection/websocket");
+        backend = HttpBackend.of(process, "X-API-Key", secret);
+        endpoint = ClientSocket.Endpoint.of(process, "/connection/websocket");
         String permission = use == Use.BROADCAST ? "allow_subscribe_for_client" : "allow_user_limited_channels";
-        Files.writeString(
+        JsonObject tls = process.certificate().map(it -> it.pem().toString()).map(pem -> JsonObject.of("enabled", true, "cert_pem", pem, "key_pem", pem)).orElseGet(() -> JsonObject.of("enabled", false));
+Files.writeString(
                 process.folder().resolve("config.json"),
-                CONFIG.formatted(LocalServer.HOST, process.httpPort(), secret, permission));
+                CONFIG.formatted(LocalServer.HOST, process.httpPort(), secret, permission, tls.encode(), backend.origin()));
         process.start(program, "--config", "config.json");
         process.await(() -> backend.get("/health"));
     }

@@ -3,6 +3,7 @@ package io.tailrace.bench.gateway.peers;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.tailrace.bench.local.LocalCertificate;
 import io.tailrace.bench.local.LocalServer;
 import java.io.EOFException;
 import java.io.IOException;
@@ -14,6 +15,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.ThreadLocalRandom;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One WebSocket connection (RFC 6455), with only the parts that the load needs. The load shares the machine with the
@@ -32,25 +35,26 @@ final class ClientSocket {
     private static final byte[] NOTHING = {};
 
     /** The address of a server's WebSockets, and the request that opens one. */
-    record Endpoint(InetSocketAddress address, String request) {
-
-        static Endpoint of(int port, String path, String... headers) {
+    record Endpoint(InetSocketAddress address, String request, ClientTls.@Nullable Shared tls) {
+static Endpoint of(LocalServer server, String path, String... headers) throws SSLException {
+int port = server.httpPort();
+LocalCertificate certificate = server.certificate().orElse(null);
             String host = LocalServer.HOST + ":" + port;
             StringBuilder request = new StringBuilder(
                     """
                     GET %s HTTP/1.1
                     Host: %s
-                    Origin: http://%s
+                    Origin: %s
                     Connection: Upgrade
                     Upgrade: websocket
                     Sec-WebSocket-Version: 13
                     Sec-WebSocket-Key: dGFpbHJhY2UgYmVuY2ggMQ==
                     """
-                            .formatted(path, host, host));
+                            .formatted(path, host, HttpBackend.origin(server)));
             for (String header : headers) {
                 request.append(header).append('\n');
             }
-            return new Endpoint(new InetSocketAddress(LocalServer.HOST, port), (request + "\n").replace("\n", "\r\n"));
+            return new Endpoint(new InetSocketAddress(LocalServer.HOST, port), (request + "\n").replace("\n", "\r\n"), certificate == null ? null : ClientTls.Shared.trusting(certificate));
         }
     }
 
@@ -68,7 +72,8 @@ final class ClientSocket {
     private final Listener listener;
     private final SocketChannel channel;
     private final SelectionKey key;
-    private boolean isUpgraded;
+    private final @Nullable ClientTls tls;
+private boolean isUpgraded;
     private byte[] unread = NOTHING;
     private String fragments = "";
 
@@ -79,7 +84,8 @@ final class ClientSocket {
         channel.configureBlocking(false);
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
         channel.setOption(StandardSocketOptions.SO_LINGER, 0);
-        key = poller.register(channel, this);
+        tls = endpoint.tls() == null ? null : new ClientTls(endpoint.tls(), channel);
+key = poller.register(channel, this);
     }
 
     void connect() {
@@ -114,7 +120,7 @@ final class ClientSocket {
         if (!in.put(unread).hasRemaining()) {
             throw new IOException("a frame has more than " + in.capacity() + " bytes");
         }
-        if (channel.read(in) < 0) {
+        if (tls == null ? channel.read(in) < 0 : !tls.read(in)) {
             throw new EOFException("the server closed the connection");
         }
         in.flip();
@@ -207,8 +213,10 @@ final class ClientSocket {
         }
     }
 
-    /** Clients send so little that the socket's buffer is full only if the server has stopped reading. */
-    private void write(ByteBuffer bytes) throws IOException {
+    private void write(ByteBuffer bytes) throws IOException { if (tls == null) { writeAll(channel, bytes); } else { tls.write(bytes); } }
+
+/** Clients send so little that the socket's buffer is full only if the server has stopped reading. */
+    static void writeAll(SocketChannel channel, ByteBuffer bytes) throws IOException {
         channel.write(bytes);
         if (bytes.hasRemaining()) {
             throw new IOException("the server does not read");
@@ -216,7 +224,7 @@ final class ClientSocket {
     }
 
     /** Ends the connection with a TCP reset, as a failing proxy does. */
-    void reset() {
+    void reset() { if (tls != null && channel.isOpen()) { tls.close(); }
         try {
             channel.close();
         } catch (IOException e) {

@@ -27,6 +27,6 @@ record Contender(String name, String description, boolean isVariant, Starter sta
 
     /** Returns this side as the column of a table. */
     Target target() {
-        return new Target(name, "", List.of(), Optional.empty(), Map.of(), List.of(), isVariant);
+        return new Target(name, "", List.of(), Optional.empty(), Map.of(), List.of(), isVariant, List.of());
     }
 }

@@ -10,6 +10,11 @@ import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
+import java.security.GeneralSecurityException;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The HTTP client of an application's backend. It blocks on a kept connection, without the changes of thread that an
@@ -17,11 +22,25 @@ import java.net.URI;
  *
  * @param header the name of the header that carries the credential
  */
-record HttpBackend(int port, String header, String credential) {
+record HttpBackend(String origin, @Nullable SSLSocketFactory tls, String header, String credential) {
 
     private static final int TIMEOUT_MS = 60_000;
 
-    String get(String path) throws IOException {
+    static HttpBackend of(LocalServer server, String header, String credential) throws GeneralSecurityException {
+SSLSocketFactory tls = null;
+if (server.certificate().isPresent()) {
+SSLContext context = SSLContext.getInstance("TLS");
+context.init(null, server.certificate().get().trusted().getTrustManagers(), null);
+tls = context.getSocketFactory();
+}
+return new HttpBackend(origin(server), tls, header, credential);
+}
+
+static String origin(LocalServer server) {
+return (server.certificate().isPresent() ? "https://" : "http://") + LocalServer.HOST + ":" + server.httpPort();
+}
+
+String get(String path) throws IOException {
         return response(open(path));
     }
 
@@ -37,9 +56,10 @@ record HttpBackend(int port, String header, String credential) {
     }
 
     private HttpURLConnection open(String path) throws IOException {
-        URI uri = URI.create("http://" + LocalServer.HOST + ":" + port + path);
+        URI uri = URI.create(origin + path);
         HttpURLConnection request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
-        request.setReadTimeout(TIMEOUT_MS);
+        if (request instanceof HttpsURLConnection https) { https.setSSLSocketFactory(tls); }
+request.setReadTimeout(TIMEOUT_MS);
         return request;
     }
 

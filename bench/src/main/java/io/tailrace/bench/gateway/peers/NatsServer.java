@@ -24,7 +24,7 @@ final class NatsServer implements PushServer {
     private static final String CONFIG =
             """
             listen: %1$s:%2$d
-            websocket { listen: %1$s:%3$d, no_tls: true }
+            websocket { listen: %1$s:%3$d, %9$s }
             jetstream { store_dir: data }
             operator: "%4$s"
             system_account: %5$s
@@ -56,7 +56,7 @@ final class NatsServer implements PushServer {
 
     private NatsServer(LocalServer process, Use use, String program) throws Exception {
         hasConsumers = use == Use.RESUMING;
-        endpoint = ClientSocket.Endpoint.of(process.httpPort(), "/");
+        endpoint = ClientSocket.Endpoint.of(process, "/");
         NatsKey operator = NatsKey.generate('O');
         String system = NatsKey.generate('A').id();
         JsonObject limits = unlimited("conn", "mem_storage", "disk_storage", "streams", "consumer");
@@ -70,7 +70,7 @@ final class NatsServer implements PushServer {
                         system,
                         operator.issue("account", system, JsonObject.of()),
                         account.id(),
-                        operator.issue("account", account.id(), JsonObject.of("limits", limits))));
+                        operator.issue("account", account.id(), JsonObject.of("limits", limits)), process.certificate().map(it -> "tls { cert_file: \"%1$s\", key_file: \"%1$s\" }".formatted(it.pem())).orElse("no_tls: true")));
         process.start(program, "--config", "nats.conf");
 
         // The server opens this port last, when JetStream and WebSockets are ready.

@@ -76,9 +76,9 @@ final class TailraceServer implements PushServer {
         partitions = use == Use.BROADCAST ? 1 : KEYED_PARTITIONS;
         String password = UUID.randomUUID().toString();
         String login = Base64.getEncoder().encodeToString((BACKEND + ":" + password).getBytes(UTF_8));
-        backend = new HttpBackend(process.httpPort(), "Authorization", "Basic " + login);
+        backend = HttpBackend.of(process, "Authorization", "Basic " + login);
         endpoint =
-                ClientSocket.Endpoint.of(process.httpPort(), "/v1/socket", "Sec-WebSocket-Protocol: tailrace.v1.json");
+                ClientSocket.Endpoint.of(process, "/v1/socket", "Sec-WebSocket-Protocol: tailrace.v1.json");
 
         Map<String, String> all = new HashMap<>(settings);
         all.put("http.authentication", "basic");

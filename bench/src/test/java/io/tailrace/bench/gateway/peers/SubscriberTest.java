@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,7 +16,7 @@ class SubscriberTest {
 
         @Override
         public ClientSocket.Endpoint endpoint() {
-            return ClientSocket.Endpoint.of(0, "/");
+            return new ClientSocket.Endpoint(new InetSocketAddress(0), "", null);
         }
 
         @Override
