@@ -46,7 +46,8 @@ public final class Bench {
 
         /** Returns true if the clients of all workloads can use TLS. */
         public boolean supportsTls() {
-            return Suite.of(workloads, scale).stream().allMatch(it -> it.isPaired() || it instanceof MemoryWorkload || it instanceof ColdWorkload);
+            return Suite.of(workloads, scale).stream()
+                    .allMatch(it -> it.isPaired() || it instanceof MemoryWorkload || it instanceof ColdWorkload);
         }
 
         /**
@@ -54,7 +55,9 @@ public final class Bench {
          * retention only every few minutes.
          */
         public boolean needsRetention() {
-            return workloads.contains(Suite.FLOOD) || workloads.contains(Suite.COLD) || workloads.contains(Suite.RETENTION);
+            return workloads.contains(Suite.FLOOD)
+                    || workloads.contains(Suite.COLD)
+                    || workloads.contains(Suite.RETENTION);
         }
 
         private int maxWarmUps() {
@@ -156,7 +159,7 @@ public final class Bench {
     private static List<String> runnable(List<Target> targets, List<String> names, PrintStream err) {
         List<String> runnable = new ArrayList<>(names);
         int nodes = targets.stream().mapToInt(Target::nodes).min().orElse(0);
-        
+
         for (String name : names) {
             Workload workload = Suite.of(List.of(name), 1).getFirst();
             if (workload.nodes() > nodes) {

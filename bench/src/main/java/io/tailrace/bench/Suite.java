@@ -43,7 +43,7 @@ public final class Suite {
 
     static final String FLOOD = "flood";
     static final String COLD = "cold";
-static final String RETENTION = "retention";
+    static final String RETENTION = "retention";
 
     private static final Load BULK = new Load(1, 1, 12, 1000, false, 5);
     private static final Load SMALL = new Load(1, 1, 12, 100, false, 5);
@@ -70,7 +70,8 @@ static final String RETENTION = "retention";
      */
     public static List<String> forRunningBrokers() {
         return all(1).entrySet().stream()
-                .filter(entry -> !entry.getValue().get().isPaired() && !entry.getKey().equals(COLD))
+                .filter(entry ->
+                        !entry.getValue().get().isPaired() && !entry.getKey().equals(COLD))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -112,7 +113,7 @@ static final String RETENTION = "retention";
         Map<String, Supplier<Workload>> all = new LinkedHashMap<>();
         all.put("start", () -> new StartWorkload("empty"));
         all.put(COLD, () -> new ColdWorkload((long) (10_000 * scale)));
-all.put("killed", () -> new RestartWorkload("killed.2000", 2000, 10, true));
+        all.put("killed", () -> new RestartWorkload("killed.2000", 2000, 10, true));
         all.put("restart", () -> new RestartWorkload("restart.5000", 5000, 1, false));
         all.put(
                 "1k",

@@ -27,7 +27,8 @@ public record Target(
         Optional<String> startCommand,
         Map<String, String> clientSettings,
         List<Path> folders,
-        boolean isVariant, List<Target> members) {
+        boolean isVariant,
+        List<Target> members) {
 
     public Target {
         pids = List.copyOf(pids);
@@ -39,7 +40,9 @@ public record Target(
         this(name, bootstrap, pids, startCommand, Map.of(), List.of(), false, List.of());
     }
 
-    Target withPids(List<Long> started) { return new Target(name, bootstrap, started, startCommand, clientSettings, folders, isVariant, members); }
+    Target withPids(List<Long> started) {
+        return new Target(name, bootstrap, started, startCommand, clientSettings, folders, isVariant, members);
+    }
 
     /**
      * Returns the replication factor for workloads that adapt to the cluster's size: one replica per node, at most

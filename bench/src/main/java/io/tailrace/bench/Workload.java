@@ -15,9 +15,11 @@ interface Workload {
     }
 
     /** Returns true if the target has the start commands that the workload needs. */
-default boolean canStart(Target target) { return !startsBroker() || target.startCommand().isPresent(); }
+    default boolean canStart(Target target) {
+        return !startsBroker() || target.startCommand().isPresent();
+    }
 
-/** Returns true if the broker must be warmed up first, by {@link Suite#warmUp}. */
+    /** Returns true if the broker must be warmed up first, by {@link Suite#warmUp}. */
     default boolean wantsWarmBroker() {
         return !startsBroker();
     }
@@ -51,9 +53,11 @@ default boolean canStart(Target target) { return !startsBroker() || target.start
     }
 
     /** Returns true if, by default, a round is repeated when other processes were busy. */
-default boolean needsIdleMachine() { return !isPaired(); }
+    default boolean needsIdleMachine() {
+        return !isPaired();
+    }
 
-/** Prepares the workload on one broker, by creating the topics and clients that all rounds use. */
+    /** Prepares the workload on one broker, by creating the topics and clients that all rounds use. */
     Session open(Target target) throws Exception;
 
     /**

@@ -63,7 +63,14 @@ class BenchPageTest {
     void dividesAnUnsyncedTailraceByThePeersToo() {
         Comparison comparison = new Comparison(Stream.of("Tailrace", "unsynced", "Kafka")
                 .map(name -> new Target(
-                        name, "localhost:1", List.of(), Optional.empty(), Map.of(), List.of(), name.equals("unsynced"), List.of()))
+                        name,
+                        "localhost:1",
+                        List.of(),
+                        Optional.empty(),
+                        Map.of(),
+                        List.of(),
+                        name.equals("unsynced"),
+                        List.of()))
                 .toList());
         for (int target = 0; target < 3; target++) {
             comparison.add(target, List.of(new Measure("quiet.ack.p50", new int[] {6, 2, 4}[target], "ms")));

@@ -84,7 +84,7 @@ final class GatewayBenchCommand {
                         "with --peer: the cores of the servers, such as 0,2-3, or 'all' to share them with the load (default: half)"),
                 Option.of("--dir", "FOLDER", "with --peer: the parent of the servers' data (default: /var/tmp)"),
                 Option.flag("--tls", "with --peer: clients connect with TLS, each time by a full handshake"),
-Option.flag("--json", "print JSON"));
+                Option.flag("--json", "print JSON"));
     }
 
     private static int run(Invocation call) throws Exception {
@@ -122,7 +122,8 @@ Option.flag("--json", "print JSON"));
                     call.pairs("--option"),
                     new LocalServer.Place(
                             BenchCommand.dataParent(call),
-                            CoreSplit.of(call.value("--cores").orElse("")), call.has("--tls")),
+                            CoreSplit.of(call.value("--cores").orElse("")),
+                            call.has("--tls")),
                     BenchCommand.typed("bench gateway", call),
                     call.has("--json"));
             PeerBench.run(plan, call.out(), call.err());

@@ -49,7 +49,7 @@ public final class LocalServer implements AutoCloseable {
     private final Cleanup cleanup = new Cleanup();
     private final ExitHook exitHook;
     private final Optional<LocalCertificate> certificate;
-private long pid;
+    private long pid;
 
     /** Creates the folder and picks the ports. It starts nothing. */
     public LocalServer(Place place) throws IOException, InterruptedException {
@@ -58,10 +58,13 @@ private long pid;
         folder = Files.createTempDirectory(place.parent().toAbsolutePath(), "tailrace-bench-");
         cleanup.add(() -> OwnBrokers.deleteFolder(folder));
         exitHook = new ExitHook(cleanup, folder);
-certificate = place.tls() ? Optional.of(LocalCertificate.in(folder)) : Optional.empty(); }
+        certificate = place.tls() ? Optional.of(LocalCertificate.in(folder)) : Optional.empty();
+    }
 
-/** Returns the certificate that the HTTP port must present, or empty if it is plain. */
-public Optional<LocalCertificate> certificate() { return certificate; }
+    /** Returns the certificate that the HTTP port must present, or empty if it is plain. */
+    public Optional<LocalCertificate> certificate() {
+        return certificate;
+    }
 
     /** Returns the working directory of the process. */
     public Path folder() {
@@ -91,8 +94,9 @@ public Optional<LocalCertificate> certificate() { return certificate; }
         Map<String, String> all = new LinkedHashMap<>(settings);
         all.put("http.host", HOST);
         all.put("http.port", Integer.toString(httpPort()));
-        certificate.ifPresent(it -> it.settings("keystore").forEach((key, value) -> all.put("listener.name.http." + key, value)));
-return launch(build.prepare(folder, layout, 1, all, cores));
+        certificate.ifPresent(
+                it -> it.settings("keystore").forEach((key, value) -> all.put("listener.name.http." + key, value)));
+        return launch(build.prepare(folder, layout, 1, all, cores));
     }
 
     private Target launch(String script) throws IOException {

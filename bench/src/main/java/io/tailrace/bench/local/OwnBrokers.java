@@ -44,8 +44,6 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
 
     static final String RETENTION_INTERVAL = "log.retention.check.interval.ms";
 
-    
-
     /**
      * The brokers to start.
      *
@@ -118,7 +116,8 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     public static OwnBrokers prepare(Choice choice, Bench.Plan plan, PrintStream err)
             throws IOException, InterruptedException {
         if (choice.tls() && !plan.supportsTls()) {
-            throw new IllegalArgumentException("--tls is only for cold and the paired workloads, such as --only bulk,services");
+            throw new IllegalArgumentException(
+                    "--tls is only for cold and the paired workloads, such as --only bulk,services");
         }
         Map<String, Build> builds = builds(choice.peers(), err);
         if (!choice.disks().isEmpty()) {
@@ -187,7 +186,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         choice.cores().pinLoad();
     }
 
-    private Map<String, String> certificate(String kind) throws IOException, InterruptedException { return LocalCertificate.in(folder).settings(kind); }
+    private Map<String, String> certificate(String kind) throws IOException, InterruptedException {
+        return LocalCertificate.in(folder).settings(kind);
+    }
 
     private Layout addSide(String wantedName, Build build, String peerHost) throws IOException, InterruptedException {
         Layout layout = Layout.find(choice.nodes(), peerHost, choice.tls(), ports);
@@ -240,7 +241,8 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
                         : side.nodes().getFirst().target().startCommand(),
                 clientSettings,
                 side.nodes().stream().map(Node::folder).toList(),
-                side.isUnsynced(), side.nodes().stream().map(Node::target).toList());
+                side.isUnsynced(),
+                side.nodes().stream().map(Node::target).toList());
     }
 
     /** Returns the test conditions for the report, such as the machine and the disk, keyed by their heading. */

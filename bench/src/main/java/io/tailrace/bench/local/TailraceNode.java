@@ -27,7 +27,7 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
 
     private static final String MAIN = "io.tailrace.broker.Main";
     private static final String SIZE_FLAGS = "--size-flags";
-private static final int AOT_CACHE = 25;
+    private static final int AOT_CACHE = 25;
     /** Matches a default that {@code bin/tailrace} exports for the C library. Builds differ in these. */
     private static final Pattern MALLOC_SETTING = Pattern.compile("(MALLOC_\\w+):-(\\d+)");
 
@@ -101,7 +101,8 @@ private static final int AOT_CACHE = 25;
     }
 
     @Override
-    public String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores) throws IOException, InterruptedException {
+    public String prepare(Path folder, Layout layout, int id, Map<String, String> settings, CoreSplit cores)
+            throws IOException, InterruptedException {
         Map<String, String> all = new LinkedHashMap<>();
         all.put("listeners", layout.listeners(id));
         all.put("http.port", "0");
@@ -144,7 +145,7 @@ private static final int AOT_CACHE = 25;
         if (hasFlags(home)) {
             command.add("@" + home.resolve("bin/jvm/common"));
             command.add("@" + home.resolve("bin/jvm/broker"));
-command.addAll(sizeFlags(script, cores));
+            command.addAll(sizeFlags(script, cores));
         }
         int java = Runtime.version().feature();
         if (java >= 22) {
@@ -167,15 +168,17 @@ command.addAll(sizeFlags(script, cores));
     }
 
     /** Returns the heap, buffers and collector that the launcher chooses for these cores. Before 0.6.0, the flag files had them. */
-private static List<String> sizeFlags(Path script, CoreSplit cores) throws IOException, InterruptedException {
-if (!Files.isRegularFile(script) || !Files.readString(script).contains(SIZE_FLAGS)) { return List.of(); }
-List<String> command = new ArrayList<>(cores.prefix());
-// The variables of this process are meant for the load.
-command.addAll(List.of("env", "-i", "PATH=" + System.getenv("PATH"), "sh", script.toString(), SIZE_FLAGS));
-return Programs.run(command.toArray(String[]::new)).lines().toList();
-}
+    private static List<String> sizeFlags(Path script, CoreSplit cores) throws IOException, InterruptedException {
+        if (!Files.isRegularFile(script) || !Files.readString(script).contains(SIZE_FLAGS)) {
+            return List.of();
+        }
+        List<String> command = new ArrayList<>(cores.prefix());
+        // The variables of this process are meant for the load.
+        command.addAll(List.of("env", "-i", "PATH=" + System.getenv("PATH"), "sh", script.toString(), SIZE_FLAGS));
+        return Programs.run(command.toArray(String[]::new)).lines().toList();
+    }
 
-static String java() {
+    static String java() {
         return Path.of(System.getProperty("java.home"), "bin", "java").toString();
     }
 

@@ -24,14 +24,15 @@ class TailraceNodeTest {
         assertThat(script(TailraceNode.ours())).doesNotContain("log.flush.interval.messages", "cluster.tls");
     }
 
-    @Test @DisabledOnOs(OS.WINDOWS)
-void getsTheSizesThatItsLauncherChooses() throws Exception {
-TailraceNode ofCheckout = new TailraceNode("classes", Path.of("..").toAbsolutePath(), false);
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void getsTheSizesThatItsLauncherChooses() throws Exception {
+        TailraceNode ofCheckout = new TailraceNode("classes", Path.of("..").toAbsolutePath(), false);
 
-assertThat(script(ofCheckout)).containsPattern("bin/jvm/broker' .*'-Xmx\\d+m' '-XX:MaxDirectMemorySize=\\d+m'");
-}
+        assertThat(script(ofCheckout)).containsPattern("bin/jvm/broker' .*'-Xmx\\d+m' '-XX:MaxDirectMemorySize=\\d+m'");
+    }
 
-private String script(Build build) throws Exception {
+    private String script(Build build) throws Exception {
         Layout cluster = new Layout(List.of(10_000, 10_005, 10_010), Layout.HOST, false);
         return build.prepare(dir, cluster, 1, Map.of(), CoreSplit.of("all"));
     }

@@ -49,10 +49,14 @@ final class CentrifugoServer implements PushServer {
         backend = HttpBackend.of(process, "X-API-Key", secret);
         endpoint = ClientSocket.Endpoint.of(process, "/connection/websocket");
         String permission = use == Use.BROADCAST ? "allow_subscribe_for_client" : "allow_user_limited_channels";
-        JsonObject tls = process.certificate().map(it -> it.pem().toString()).map(pem -> JsonObject.of("enabled", true, "cert_pem", pem, "key_pem", pem)).orElseGet(() -> JsonObject.of("enabled", false));
-Files.writeString(
+        JsonObject tls = process.certificate()
+                .map(it -> it.pem().toString())
+                .map(pem -> JsonObject.of("enabled", true, "cert_pem", pem, "key_pem", pem))
+                .orElseGet(() -> JsonObject.of("enabled", false));
+        Files.writeString(
                 process.folder().resolve("config.json"),
-                CONFIG.formatted(LocalServer.HOST, process.httpPort(), secret, permission, tls.encode(), backend.origin()));
+                CONFIG.formatted(
+                        LocalServer.HOST, process.httpPort(), secret, permission, tls.encode(), backend.origin()));
         process.start(program, "--config", "config.json");
         process.await(() -> backend.get("/health"));
     }

@@ -36,9 +36,9 @@ final class ClientSocket {
 
     /** The address of a server's WebSockets, and the request that opens one. */
     record Endpoint(InetSocketAddress address, String request, ClientTls.@Nullable Shared tls) {
-static Endpoint of(LocalServer server, String path, String... headers) throws SSLException {
-int port = server.httpPort();
-LocalCertificate certificate = server.certificate().orElse(null);
+        static Endpoint of(LocalServer server, String path, String... headers) throws SSLException {
+            int port = server.httpPort();
+            LocalCertificate certificate = server.certificate().orElse(null);
             String host = LocalServer.HOST + ":" + port;
             StringBuilder request = new StringBuilder(
                     """
@@ -54,7 +54,10 @@ LocalCertificate certificate = server.certificate().orElse(null);
             for (String header : headers) {
                 request.append(header).append('\n');
             }
-            return new Endpoint(new InetSocketAddress(LocalServer.HOST, port), (request + "\n").replace("\n", "\r\n"), certificate == null ? null : ClientTls.Shared.trusting(certificate));
+            return new Endpoint(
+                    new InetSocketAddress(LocalServer.HOST, port),
+                    (request + "\n").replace("\n", "\r\n"),
+                    certificate == null ? null : ClientTls.Shared.trusting(certificate));
         }
     }
 
@@ -73,7 +76,7 @@ LocalCertificate certificate = server.certificate().orElse(null);
     private final SocketChannel channel;
     private final SelectionKey key;
     private final @Nullable ClientTls tls;
-private boolean isUpgraded;
+    private boolean isUpgraded;
     private byte[] unread = NOTHING;
     private String fragments = "";
 
@@ -85,7 +88,7 @@ private boolean isUpgraded;
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
         channel.setOption(StandardSocketOptions.SO_LINGER, 0);
         tls = endpoint.tls() == null ? null : new ClientTls(endpoint.tls(), channel);
-key = poller.register(channel, this);
+        key = poller.register(channel, this);
     }
 
     void connect() {
@@ -213,9 +216,15 @@ key = poller.register(channel, this);
         }
     }
 
-    private void write(ByteBuffer bytes) throws IOException { if (tls == null) { writeAll(channel, bytes); } else { tls.write(bytes); } }
+    private void write(ByteBuffer bytes) throws IOException {
+        if (tls == null) {
+            writeAll(channel, bytes);
+        } else {
+            tls.write(bytes);
+        }
+    }
 
-/** Clients send so little that the socket's buffer is full only if the server has stopped reading. */
+    /** Clients send so little that the socket's buffer is full only if the server has stopped reading. */
     static void writeAll(SocketChannel channel, ByteBuffer bytes) throws IOException {
         channel.write(bytes);
         if (bytes.hasRemaining()) {
@@ -224,7 +233,10 @@ key = poller.register(channel, this);
     }
 
     /** Ends the connection with a TCP reset, as a failing proxy does. */
-    void reset() { if (tls != null && channel.isOpen()) { tls.close(); }
+    void reset() {
+        if (tls != null && channel.isOpen()) {
+            tls.close();
+        }
         try {
             channel.close();
         } catch (IOException e) {

@@ -17,71 +17,92 @@ import javax.net.ssl.SSLException;
 
 /** The TLS of one {@link ClientSocket}. It resumes no session, like a browser that meets a new server. */
 final class ClientTls {
-private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-/** What the connections to one server share. They all run on one thread. */
-record Shared(SslContext context, ByteBuffer incoming, ByteBuffer outgoing) {
-private static final int BUFFER_BYTES = 128 * 1024;
+    /** What the connections to one server share. They all run on one thread. */
+    record Shared(SslContext context, ByteBuffer incoming, ByteBuffer outgoing) {
+        private static final int BUFFER_BYTES = 128 * 1024;
 
-/** Uses BoringSSL if it loads. With the JVM's TLS, the load would be slower than the servers. */
-static Shared trusting(LocalCertificate certificate) throws SSLException {
-SslContext context = SslContextBuilder.forClient().trustManager(certificate.trusted()).endpointIdentificationAlgorithm(null).protocols("TLSv1.3").build();
-return new Shared(context, ByteBuffer.allocateDirect(BUFFER_BYTES), ByteBuffer.allocateDirect(BUFFER_BYTES));
-}
-}
+        /** Uses BoringSSL if it loads. With the JVM's TLS, the load would be slower than the servers. */
+        static Shared trusting(LocalCertificate certificate) throws SSLException {
+            SslContext context = SslContextBuilder.forClient()
+                    .trustManager(certificate.trusted())
+                    .endpointIdentificationAlgorithm(null)
+                    .protocols("TLSv1.3")
+                    .build();
+            return new Shared(
+                    context, ByteBuffer.allocateDirect(BUFFER_BYTES), ByteBuffer.allocateDirect(BUFFER_BYTES));
+        }
+    }
 
-private final Shared shared;
-private final SocketChannel channel;
-private final SSLEngine engine;
+    private final Shared shared;
+    private final SocketChannel channel;
+    private final SSLEngine engine;
 
-/** The first request, which waits for the end of the handshake. */
-private ByteBuffer unsent = NOTHING;
+    /** The first request, which waits for the end of the handshake. */
+    private ByteBuffer unsent = NOTHING;
 
-private ByteBuffer incompleteRecord = NOTHING;
+    private ByteBuffer incompleteRecord = NOTHING;
 
-ClientTls(Shared shared, SocketChannel channel) throws SSLException {
-this.shared = shared;
-this.channel = channel;
-engine = shared.context().newEngine(ByteBufAllocator.DEFAULT);
-engine.beginHandshake();
-}
+    ClientTls(Shared shared, SocketChannel channel) throws SSLException {
+        this.shared = shared;
+        this.channel = channel;
+        engine = shared.context().newEngine(ByteBufAllocator.DEFAULT);
+        engine.beginHandshake();
+    }
 
-/** Sends the bytes. Call it only once before the server has responded. */
-void write(ByteBuffer plain) throws IOException {
-unsent = plain;
-flush();
-}
+    /** Sends the bytes. Call it only once before the server has responded. */
+    void write(ByteBuffer plain) throws IOException {
+        unsent = plain;
+        flush();
+    }
 
-/** Appends the received plaintext to a buffer. Returns false if the server has closed the connection. */
-boolean read(ByteBuffer plain) throws IOException {
-ByteBuffer in = shared.incoming().clear().put(incompleteRecord);
-if (channel.read(in) < 0) { return false; }
-in.flip();
-Status status;
-do {
-status = engine.unwrap(in, plain).getStatus();
-if (status == Status.BUFFER_OVERFLOW) { throw new IOException("a frame has more than " + plain.position() + " bytes"); }
-if (status == Status.CLOSED) { return false; }
-flush();
-} while (status == Status.OK && (in.hasRemaining() || unsent.hasRemaining()));
-incompleteRecord = in.hasRemaining() ? ByteBuffer.allocate(in.remaining()).put(in).flip() : NOTHING;
-return true;
-}
+    /** Appends the received plaintext to a buffer. Returns false if the server has closed the connection. */
+    boolean read(ByteBuffer plain) throws IOException {
+        ByteBuffer in = shared.incoming().clear().put(incompleteRecord);
+        if (channel.read(in) < 0) {
+            return false;
+        }
+        in.flip();
+        Status status;
+        do {
+            status = engine.unwrap(in, plain).getStatus();
+            if (status == Status.BUFFER_OVERFLOW) {
+                throw new IOException("a frame has more than " + plain.position() + " bytes");
+            }
+            if (status == Status.CLOSED) {
+                return false;
+            }
+            flush();
+        } while (status == Status.OK && (in.hasRemaining() || unsent.hasRemaining()));
+        incompleteRecord =
+                in.hasRemaining() ? ByteBuffer.allocate(in.remaining()).put(in).flip() : NOTHING;
+        return true;
+    }
 
-private void flush() throws IOException {
-ByteBuffer out = shared.outgoing().clear();
-while (true) {
-HandshakeStatus status = engine.getHandshakeStatus();
-if (status == HandshakeStatus.NEED_TASK) {
-engine.getDelegatedTask().run();
-} else if (status == HandshakeStatus.NEED_WRAP || (status == HandshakeStatus.NOT_HANDSHAKING && unsent.hasRemaining())) {
-SSLEngineResult result = engine.wrap(unsent, out);
-if (result.getStatus() != Status.OK) { throw new SSLException("cannot encrypt: " + result); }
-} else { break; }
-}
-if (out.flip().hasRemaining()) { ClientSocket.writeAll(channel, out); }
-}
+    private void flush() throws IOException {
+        ByteBuffer out = shared.outgoing().clear();
+        while (true) {
+            HandshakeStatus status = engine.getHandshakeStatus();
+            if (status == HandshakeStatus.NEED_TASK) {
+                engine.getDelegatedTask().run();
+            } else if (status == HandshakeStatus.NEED_WRAP
+                    || (status == HandshakeStatus.NOT_HANDSHAKING && unsent.hasRemaining())) {
+                SSLEngineResult result = engine.wrap(unsent, out);
+                if (result.getStatus() != Status.OK) {
+                    throw new SSLException("cannot encrypt: " + result);
+                }
+            } else {
+                break;
+            }
+        }
+        if (out.flip().hasRemaining()) {
+            ClientSocket.writeAll(channel, out);
+        }
+    }
 
-/** Frees the engine's native memory. */
-void close() { ReferenceCountUtil.release(engine); }
+    /** Frees the engine's native memory. */
+    void close() {
+        ReferenceCountUtil.release(engine);
+    }
 }

@@ -27,20 +27,20 @@ record HttpBackend(String origin, @Nullable SSLSocketFactory tls, String header,
     private static final int TIMEOUT_MS = 60_000;
 
     static HttpBackend of(LocalServer server, String header, String credential) throws GeneralSecurityException {
-SSLSocketFactory tls = null;
-if (server.certificate().isPresent()) {
-SSLContext context = SSLContext.getInstance("TLS");
-context.init(null, server.certificate().get().trusted().getTrustManagers(), null);
-tls = context.getSocketFactory();
-}
-return new HttpBackend(origin(server), tls, header, credential);
-}
+        SSLSocketFactory tls = null;
+        if (server.certificate().isPresent()) {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, server.certificate().get().trusted().getTrustManagers(), null);
+            tls = context.getSocketFactory();
+        }
+        return new HttpBackend(origin(server), tls, header, credential);
+    }
 
-static String origin(LocalServer server) {
-return (server.certificate().isPresent() ? "https://" : "http://") + LocalServer.HOST + ":" + server.httpPort();
-}
+    static String origin(LocalServer server) {
+        return (server.certificate().isPresent() ? "https://" : "http://") + LocalServer.HOST + ":" + server.httpPort();
+    }
 
-String get(String path) throws IOException {
+    String get(String path) throws IOException {
         return response(open(path));
     }
 
@@ -58,8 +58,10 @@ String get(String path) throws IOException {
     private HttpURLConnection open(String path) throws IOException {
         URI uri = URI.create(origin + path);
         HttpURLConnection request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
-        if (request instanceof HttpsURLConnection https) { https.setSSLSocketFactory(tls); }
-request.setReadTimeout(TIMEOUT_MS);
+        if (request instanceof HttpsURLConnection https) {
+            https.setSSLSocketFactory(tls);
+        }
+        request.setReadTimeout(TIMEOUT_MS);
         return request;
     }
 

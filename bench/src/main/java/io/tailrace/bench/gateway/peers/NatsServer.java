@@ -70,7 +70,10 @@ final class NatsServer implements PushServer {
                         system,
                         operator.issue("account", system, JsonObject.of()),
                         account.id(),
-                        operator.issue("account", account.id(), JsonObject.of("limits", limits)), process.certificate().map(it -> "tls { cert_file: \"%1$s\", key_file: \"%1$s\" }".formatted(it.pem())).orElse("no_tls: true")));
+                        operator.issue("account", account.id(), JsonObject.of("limits", limits)),
+                        process.certificate()
+                                .map(it -> "tls { cert_file: \"%1$s\", key_file: \"%1$s\" }".formatted(it.pem()))
+                                .orElse("no_tls: true")));
         process.start(program, "--config", "nats.conf");
 
         // The server opens this port last, when JetStream and WebSockets are ready.

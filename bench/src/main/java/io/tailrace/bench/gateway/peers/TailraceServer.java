@@ -77,8 +77,7 @@ final class TailraceServer implements PushServer {
         String password = UUID.randomUUID().toString();
         String login = Base64.getEncoder().encodeToString((BACKEND + ":" + password).getBytes(UTF_8));
         backend = HttpBackend.of(process, "Authorization", "Basic " + login);
-        endpoint =
-                ClientSocket.Endpoint.of(process, "/v1/socket", "Sec-WebSocket-Protocol: tailrace.v1.json");
+        endpoint = ClientSocket.Endpoint.of(process, "/v1/socket", "Sec-WebSocket-Protocol: tailrace.v1.json");
 
         Map<String, String> all = new HashMap<>(settings);
         all.put("http.authentication", "basic");

@@ -21,8 +21,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
@@ -118,7 +122,7 @@ final class TlsMemoryIT {
         Arrays.fill(damaged, 40, damaged.length, (byte) -1);
         NetClient client = client("TLSv1.3");
         NetClient older = client("TLSv1.2");
-        for (int done = 0; done < count; done += HANDSHAKES_PER_ROUND) {
+        Callable<Boolean> round = () -> {
             for (int port : List.of(kafkaPort, httpPort)) {
                 client.connect(port, HOST).compose(NetSocket::close).await();
                 abandon(port, hello);
@@ -127,6 +131,12 @@ final class TlsMemoryIT {
             older.connect(httpPort, HOST).compose(NetSocket::close).await();
             assertThat(older.connect(verifyingPort, HOST).otherwiseEmpty().await())
                     .isNull();
+            return true;
+        };
+        try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
+            for (var result : threads.invokeAll(Collections.nCopies(count / HANDSHAKES_PER_ROUND, round))) {
+                result.get();
+            }
         }
     }
 

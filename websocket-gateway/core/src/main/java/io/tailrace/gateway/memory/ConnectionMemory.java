@@ -26,7 +26,9 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     // The live heap of a connection, as in docs/operations/sizing.md.
     private static final int HTTP_BYTES = 4_000;
     private static final int WEBSOCKET_BYTES = 2_400;
-    private static final int TLS_BYTES = 6_000;
+
+    /** Includes 6,200 bytes of BoringSSL outside the heap, which no other limit counts. The JVM's TLS takes less in all. */
+    private static final int TLS_BYTES = 8_000;
 
     /** A full node closes HTTP connections without traffic for this long. Streams and long polls write more often. */
     static final long IDLE_MS = 45_000;
