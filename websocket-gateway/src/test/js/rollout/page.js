@@ -8,6 +8,8 @@ export const ROOM_SIZE = 10;
 /** Checks that each acknowledged number arrives once and in order. */
 export class Numbers {
   last = 0;
+  /** The numbers that may or may not have been written. */
+  unknown = new Set();
   #name;
   #acknowledged = new Set();
   #received = new Set();
@@ -27,7 +29,7 @@ export class Numbers {
   }
 
   missing() {
-    return [...[...this.#acknowledged].map((it) => `${this.#name} lacks ${it}`), ...[...this.#received].map((it) => `${this.#name} got ${it}, which is not acknowledged`)];
+    return [...[...this.#acknowledged].map((it) => `${this.#name} lacks ${it}`), ...[...this.#received].filter((it) => !this.unknown.has(it)).map((it) => `${this.#name} got ${it}, which is not acknowledged`)];
   }
 }
 
@@ -74,10 +76,17 @@ export class Page {
     const number = ++this.#written;
     this.#inFlight++;
     this.#client.publish('inbox', { number, at: performance.now() }, { key: this.#name })
-      .then(() => this.#numbers.onAcknowledged(number), ({ code, message }) => (code === 'unavailable' ? count('refused writes') : problems.push(`${this.#name}: ${code} ${message}`)))
+      .then(() => this.#numbers.onAcknowledged(number), (failure) => this.#onFailure(number, failure))
       .finally(() => this.#inFlight--);
     if (this.#sendsSignals) this.#presence.send({ number });
     if (this.#looksUp && number % 3 === 0) inBackground(`a look-up of ${this.#name}`, () => this.#lookUp());
+  }
+
+  /** A token's producer id from a node before 0.6.0 has no signature, so its unanswered records fail with "unknown" at a newer one. */
+  #onFailure(number, { code, message }) {
+    if (code === 'unknown' && OPTIONS.mixed) this.#numbers.unknown.add(number);
+    else if (code !== 'unavailable') problems.push(`${this.#name}: ${code} ${message}`);
+    count(`refused writes: ${message}`);
   }
 
   /** Returns what the page still waits for. */

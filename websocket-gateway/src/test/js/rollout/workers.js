@@ -34,7 +34,7 @@ export class Workers {
       this.#acknowledged.push(number);
       this.#group.onAcknowledged(number);
       this.#stream.onAcknowledged(number);
-    }, () => count('refused writes'));
+    }, ({ message }) => count(`refused writes: ${message}`));
   }
 
   missing() {

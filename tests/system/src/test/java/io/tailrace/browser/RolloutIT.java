@@ -108,8 +108,8 @@ final class RolloutIT {
         int exitCode = pages.waitFor();
         for (int node = 1; node <= NODES; node++) {
             nodes.printed(node).stream()
-                    .filter(it -> it.matches(".*(HTTP clients|WARN|ERROR).*"))
-                    .limit(20)
+                    .filter(it -> it.matches(".*(HTTP clients|WARN|ERROR|Exception).*|\tat .*"))
+                    .limit(60)
                     .forEach(System.out::println);
         }
         assertThat(exitCode).as(output()).isZero();
@@ -175,7 +175,7 @@ final class RolloutIT {
 
     private void awaitReady(int node) {
         nodes.eventually(TIMEOUT, () -> {
-            assertThat(get(node, "/readyz?replicas=in-sync")).startsWith("ok");
+            assertThat(get(node, "/readyz?replicas=in-sync")).startsWith("ok").doesNotContain("controller");
             assertThat(get(node, "/v1/topics")).contains(TOPICS);
         });
     }
