@@ -212,6 +212,7 @@ record Plan(
                 new Plan(scenario, features, List.of(POWER_CUT), nodes, racks, Syncs.NEVER, minInSync, sizes, pace);
             case DELETION_BY_OLD_IMAGE -> with(REASSIGNMENT, REASSIGNMENT, POWER_CUT_OF_ALL, SCALING);
             case RECOPY_WHILE_ELIGIBLE -> with(CORRUPTION, CORRUPTION, RECONFIGURATION);
+            case EXPANSION_BELOW_EPOCH_START -> with(KILL, SLOW_DISK).with(pace.withFaultGap(800));
             case SHRINK_BEFORE_COMMIT -> with(PARTITION, SLOW_DISK);
             case PIPELINED_FETCH_TAKEN_FOR_SYNC -> with(FLOOD, SLOW_DISK);
             case REVOCATIONS_OF_AN_EMPTY_READ -> with(Feature.REVOCATIONS).with(RESTART_OF_ALL);

@@ -133,9 +133,9 @@ public final class PlantedMistakes {
         return effects;
     }
 
-    @Replaces(value = LeaderEvent.Elected.class, in = "LeaderReplica")
-    public static long logEndOffset(LeaderEvent.Elected<?> elected) {
-        return planted == Mistake.EXPANSION_BELOW_EPOCH_START ? 0 : elected.logEndOffset();
+    @Alters(value = "Math.max", in = "LeaderReplica.hasSyncedCommitted", lastArgument = true)
+    public static long epochStartOffset(long offset) {
+        return planted == Mistake.EXPANSION_BELOW_EPOCH_START ? 0 : offset;
     }
 
     @Replaces(value = LeaderReplica.class, in = "LeaderHost")
