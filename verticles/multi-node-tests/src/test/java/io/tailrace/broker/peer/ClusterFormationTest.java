@@ -101,6 +101,23 @@ class ClusterFormationTest {
     }
 
     @Test
+    void nodesThatAreNotListedFindEachOtherThroughTheLeader() throws Exception {
+        for (int id = 1; id <= 3; id++) {
+            node(id, List.of(address(1)), 0)
+                    .takePart(
+                            "the cluster",
+                            "directory " + id,
+                            () -> view(1),
+                            (node, directory, at, observes) -> Future.succeededFuture());
+        }
+
+        Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> {
+            assertThat(formations.get(1).addressOf(3)).contains(address(3));
+            assertThat(formations.get(2).addressOf(2)).contains(address(2));
+        });
+    }
+
+    @Test
     void nodesFindEachOtherByOneName() throws Exception {
         known.set(3);
         oneBeginsAndTwoJoin(List.of(new PeerAddress(NAME, port)), 3);

@@ -12,6 +12,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -302,11 +303,30 @@ public final class ClusterFormation {
             List<Future<?>> asked = others.stream()
                     .<Future<?>>map(other -> peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
                             .map(ClusterFormation::json)
+                            .onSuccess(reply -> greetPeersIn(reply, hello, others))
                             .compose(reply -> remember(reply).map(any -> replies.put(other, readReply(reply)))))
                     .toList();
             return Future.join(asked)
                     .transform(all -> Future.succeededFuture(new Replies(listed, replies, all.succeeded())));
         });
+    }
+
+    /**
+     * Greets the further nodes that the leader knows. Two nodes that are not among the bootstrap addresses would
+     * otherwise reach each other only after both have joined Hazelcast. The round does not wait for them.
+     */
+    private void greetPeersIn(JsonObject reply, JsonObject hello, Set<PeerAddress> greeted) {
+        if (!hello.getString("clusterId").equals(reply.getString("clusterId"))) {
+            return;
+        }
+        for (Object text : reply.getJsonArray("peers", new JsonArray())) {
+            PeerAddress other = PeerAddress.parse(text.toString());
+            if (!greeted.contains(other) && !other.equals(self.address())) {
+                peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
+                        .compose(bytes -> remember(json(bytes)))
+                        .onFailure(gone -> LOG.debug("the node at {} does not answer a greeting", other, gone));
+            }
+        }
     }
 
     /** A node that responds at several addresses counts once, and this node not at all. */
@@ -428,6 +448,12 @@ public final class ClusterFormation {
         }
         QuorumView view = view();
         addressOf(view.leaderId()).ifPresent(it -> reply.put("leaderAddress", it.toString()));
+        if (view.leaderId() == self.nodeId() && holder.isEmpty()) {
+            reply.put(
+                    "peers",
+                    new JsonArray(
+                            found.all().stream().map(PeerAddress::toString).toList()));
+        }
         if (view.leaderId() == self.nodeId() && view.members().noneMatch(it -> it.nodeId() == nodeId)) {
             reply.put("absentInTerm", view.term());
         }
