@@ -2,20 +2,24 @@
 package io.tailrace.broker.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.ReferenceCountUtil;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
-import io.vertx.core.Vertx;
-import io.vertx.core.net.NetClient;
-import io.vertx.core.net.NetClientOptions;
-import io.vertx.core.net.NetSocket;
-import io.vertx.core.net.OpenSSLEngineOptions;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +27,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -31,7 +34,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
-import org.junit.jupiter.api.AfterEach;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLEngineResult.Status;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,18 +56,12 @@ final class TlsMemoryIT {
     /** Less than the engines of one kind of handshake would take in the short run. */
     private static final long MAX_GROWTH_KIB = 1_536;
 
-    private final Vertx vertx = Vertx.vertx();
     private final int kafkaPort = FreePorts.one();
     private final int verifyingPort = FreePorts.one();
     private final int httpPort = FreePorts.one();
 
     @TempDir
     Path dir;
-
-    @AfterEach
-    void close() {
-        vertx.close().await();
-    }
 
     @Test
     @Timeout(1_800)
@@ -120,17 +119,18 @@ final class TlsMemoryIT {
         byte[] hello = clientHello();
         byte[] damaged = hello.clone();
         Arrays.fill(damaged, 40, damaged.length, (byte) -1);
-        NetClient client = client("TLSv1.3");
-        NetClient older = client("TLSv1.2");
+        SslContext client = client("TLSv1.3");
+        SslContext older = client("TLSv1.2");
         Callable<Boolean> round = () -> {
             for (int port : List.of(kafkaPort, httpPort)) {
-                client.connect(port, HOST).compose(NetSocket::close).await();
+                complete(client, port);
                 abandon(port, hello);
                 abandon(port, damaged);
             }
-            older.connect(httpPort, HOST).compose(NetSocket::close).await();
-            assertThat(older.connect(verifyingPort, HOST).otherwiseEmpty().await())
-                    .isNull();
+            complete(older, httpPort);
+            assertThatThrownBy(() -> complete(older, verifyingPort))
+                    .isInstanceOf(IOException.class)
+                    .isNotInstanceOf(SocketTimeoutException.class);
             return true;
         };
         try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
@@ -140,14 +140,44 @@ final class TlsMemoryIT {
         }
     }
 
-    private NetClient client(String version) {
-        return vertx.createNetClient(new NetClientOptions()
-                .setSsl(true)
-                .setSslEngineOptions(new OpenSSLEngineOptions())
-                .setEnabledSecureTransportProtocols(Set.of(version))
-                .setSslHandshakeTimeout(Eventually.TIMEOUT.toSeconds())
-                .setTrustAll(true)
-                .setHostnameVerificationAlgorithm(""));
+    /** The clients use BoringSSL too, because the JVM's TLS would take most of the test's time. */
+    private static SslContext client(String version) throws SSLException {
+        return SslContextBuilder.forClient()
+                .sslProvider(SslProvider.OPENSSL)
+                .protocols(version)
+                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                .endpointIdentificationAlgorithm(null)
+                .build();
+    }
+
+    /** Runs a whole handshake, and closes the connection. */
+    private static void complete(SslContext client, int port) throws IOException {
+        SSLEngine engine = client.newEngine(ByteBufAllocator.DEFAULT);
+        byte[] bytes = new byte[engine.getSession().getPacketBufferSize()];
+        ByteBuffer received = ByteBuffer.allocate(2 * bytes.length).flip();
+        try (Socket socket = new Socket(HOST, port)) {
+            socket.setSoTimeout(TIMEOUT_MS);
+            socket.setTcpNoDelay(true);
+            engine.beginHandshake();
+            while (engine.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING) {
+                if (engine.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
+                    engine.getDelegatedTask().run();
+                } else if (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
+                    int count = engine.wrap(ByteBuffer.allocate(0), ByteBuffer.wrap(bytes))
+                            .bytesProduced();
+                    socket.getOutputStream().write(bytes, 0, count);
+                } else if (engine.unwrap(received, ByteBuffer.wrap(bytes)).getStatus() != Status.OK
+                        && engine.getHandshakeStatus() == HandshakeStatus.NEED_UNWRAP) {
+                    int count = socket.getInputStream().read(bytes);
+                    if (count < 0) {
+                        throw new EOFException();
+                    }
+                    received.compact().put(bytes, 0, count).flip();
+                }
+            }
+        } finally {
+            ReferenceCountUtil.release(engine);
+        }
     }
 
     private static byte[] clientHello() throws Exception {
