@@ -9,7 +9,6 @@ import io.tailrace.gateway.wire.SharedRecords;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
@@ -47,9 +46,6 @@ final class ShareLine {
     private final ShareSubscription member;
     private final int node;
 
-    /** The partitions from which records were sent to the client, so that it may still hold locks there. */
-    private final Set<Integer> seen = new HashSet<>();
-
     private Set<Integer> partitions = Set.of();
     private Uuid topic = Uuid.ZERO_UUID;
     private List<Said> said = new ArrayList<>();
@@ -70,10 +66,6 @@ final class ShareLine {
         topic = topicId;
         partitions = some;
         turn();
-    }
-
-    boolean holds(int partition) {
-        return seen.contains(partition);
     }
 
     void turn() {
@@ -164,7 +156,7 @@ final class ShareLine {
 
     private void deliver(Unpacked got) {
         for (SharedRecords part : got.parts()) {
-            seen.add(part.partition());
+            member.lockedAt(part.partition(), this);
             if (!part.gaps().isEmpty()) {
                 said.add(new Said(part.partition(), part.gaps(), ShareAnswer.GAP, Promise.promise()));
             }

@@ -83,6 +83,10 @@ public final class ShareSubscription {
     private final Outlet outlet;
     private final String memberId = UUID.randomUUID().toString();
     private final Map<Integer, ShareLine> lines = new HashMap<>();
+
+    /** By partition, the line that has delivered last. The locks of an earlier leader have ended. */
+    private final Map<Integer, ShareLine> locks = new HashMap<>();
+
     private Set<Integer> assigned = Set.of();
     private int epoch;
     private boolean opened;
@@ -166,11 +170,13 @@ public final class ShareSubscription {
         }
     }
 
+    void lockedAt(int partition, ShareLine line) {
+        locks.put(partition, line);
+    }
+
     /** Acknowledges records of one partition. Completes when that is durable, or fails with an {@code ApiException}. */
     public Future<Void> answer(int partition, List<Long> offsets, ShareAnswer as) {
-        return lines.values().stream()
-                .filter(line -> line.holds(partition))
-                .findFirst()
+        return Optional.ofNullable(locks.get(partition))
                 .map(line -> line.answer(partition, offsets, as))
                 .orElseGet(() -> Future.failedFuture(Errors.INVALID_RECORD_STATE.exception(
                         "nothing of partition " + partition + " is locked here")));

@@ -43,6 +43,9 @@ final class ShareGroupTwin implements KafkaApis {
     /** Members that have left. */
     final List<String> left = new ArrayList<>();
 
+    /** The node that got the last acknowledgement. */
+    volatile int acknowledgedAt;
+
     ShareGroupTwin(int records) {
         this.records = records;
     }
@@ -61,6 +64,14 @@ final class ShareGroupTwin implements KafkaApis {
                     case ShareAcknowledgeRequestData it -> acknowledge(it);
                     default -> new FindCoordinatorResponseData();
                 });
+    }
+
+    @Override
+    public Future<ApiMessage> askNode(int node, Visitor visitor, short version, ApiMessage request) {
+        if (request instanceof ShareAcknowledgeRequestData) {
+            acknowledgedAt = node;
+        }
+        return ask(visitor, version, request);
     }
 
     private ApiMessage heartbeat(ShareGroupHeartbeatRequestData request) {

@@ -39,6 +39,7 @@ class ShareSubscriptionTest {
     private final Vertx vertx = Vertx.vertx();
     private final Context context = vertx.getOrCreateContext();
     private final ShareGroupTwin cluster = new ShareGroupTwin(5);
+    private volatile TopicImage topic = TOPIC;
 
     @AfterEach
     void close() throws Exception {
@@ -67,7 +68,7 @@ class ShareSubscriptionTest {
             subscription = new ShareSubscription(
                     vertx,
                     cluster,
-                    new ShareSubscription.Params(visitor, "mailers", "mails", () -> Optional.of(TOPIC)),
+                    new ShareSubscription.Params(visitor, "mailers", "mails", () -> Optional.of(topic)),
                     new Credit(credit, 1_000_000),
                     this);
             on(() -> {
@@ -150,6 +151,23 @@ class ShareSubscriptionTest {
         for (int offset : new int[] {0, 1, 2, 4}) {
             assertThat(heir.next()).isEqualTo(record(offset, 2));
         }
+    }
+
+    @Test
+    void answersAtTheNewLeaderOfAPartition() throws Exception {
+        Member member = new Member(1);
+        member.next();
+        PartitionImage moved =
+                new PartitionImage(0, List.of(2), List.of(2), List.of(), List.of(), List.of(), List.of(), 2, 1, 1);
+        topic = new TopicImage("mails", ShareGroupTwin.TOPIC, List.of(moved), Map.of());
+        on(() -> {
+            member.subscription.spread();
+            member.subscription.addCredit(1, 0);
+            return Future.succeededFuture();
+        });
+        member.next();
+        member.answer(1, ShareAnswer.ACCEPT);
+        assertThat(cluster.acknowledgedAt).isEqualTo(2);
     }
 
     /** Without credit it fetches nothing by itself, and answers need a session all the same. */

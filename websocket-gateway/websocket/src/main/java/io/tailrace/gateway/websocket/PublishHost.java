@@ -13,6 +13,7 @@ import io.tailrace.gateway.session.PublishEvent;
 import io.tailrace.gateway.session.PublishEvent.Lane;
 import io.tailrace.gateway.session.PublishSession;
 import io.tailrace.gateway.session.ServerFrame;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,9 @@ final class PublishHost implements PublishSession.Client {
     private static final long WAIT_MS = 250;
 
     private static final long LEADER_CHECK_MS = 25;
+
+    /** A node may get no producer ids just after its start, or while the controller changes. Records wait this long. */
+    private static final long PRODUCER_WAIT_MS = 10_000;
 
     private static final short INIT_PRODUCER_ID_VERSION = 4;
 
@@ -134,7 +138,7 @@ final class PublishHost implements PublishSession.Client {
         switch (effect) {
             case PublishEffect.Tell it -> {}
             case PublishEffect.Probe it -> {}
-            case PublishEffect.AskProducer it -> askProducer();
+            case PublishEffect.AskProducer it -> askProducer(SteadyClock.nowMs() + PRODUCER_WAIT_MS);
             case PublishEffect.Write it -> write(it);
             case PublishEffect.Wait it -> retry(it.lane(), triedLeader, WAIT_MS);
         }
@@ -158,13 +162,20 @@ final class PublishHost implements PublishSession.Client {
                 .orElse(PartitionImage.NO_LEADER);
     }
 
-    private void askProducer() {
+    private void askProducer(long deadlineMs) {
         InitProducerIdRequestData request =
                 new InitProducerIdRequestData().setTransactionalId(null).setTransactionTimeoutMs(Integer.MAX_VALUE);
         shared.loop()
                 .apis()
                 .ask(visitor, INIT_PRODUCER_ID_VERSION, request, InitProducerIdResponseData.class)
-                .onSuccess(given -> on(given(given)))
+                .onSuccess(given -> {
+                    if (given.errorCode() == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()
+                            && SteadyClock.nowMs() < deadlineMs) {
+                        shared.loop().vertx().setTimer(WAIT_MS, due -> askProducer(deadlineMs));
+                    } else {
+                        on(given(given));
+                    }
+                })
                 .onFailure(lost -> {
                     LOG.warn("no producer id for a publisher", lost);
                     on(new PublishEvent.NotGiven(ErrorCode.UNAVAILABLE, "no producer id can be had now"));
