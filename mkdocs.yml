@@ -43,6 +43,8 @@ exclude_docs: |
   !/site/style.css
 not_in_nav: |
   /decisions/0*.md
+  operations/client-timeouts.md
+  operations/sick-nodes.md
 
 validation:
   omitted_files: warn
@@ -134,8 +136,6 @@ nav:
           - operations/troubleshooting.md
           - operations/problems.md
           - operations/failures.md
-          - operations/sick-nodes.md
-          - operations/client-timeouts.md
           - operations/runbooks.md
           - operations/storage-check.md
           - operations/tiered-recovery.md
