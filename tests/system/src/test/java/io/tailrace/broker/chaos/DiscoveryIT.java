@@ -41,7 +41,7 @@ class DiscoveryIT {
 
     @Test
     void nodesFindEachOtherByOneNameAndNoneBeginsAlone() throws Exception {
-        assumeTrue(Shell.isRoot());
+        assumeTrue(RootSite.isAvailable(), "needs root, network namespaces and loop devices");
         Path hosts = dir.resolve("hosts");
         try (RootSite site = new RootSite(dir.resolve("disks"), NODES);
                 ClusterProcesses nodes = new ClusterProcesses(dir, places(site, hosts))) {

@@ -90,6 +90,13 @@ final class RootSite implements Site {
         this(dir, nodes, false);
     }
 
+    /** Returns true if this process may create namespaces and loop devices. Root in an unprivileged container may not. */
+    static boolean isAvailable() {
+        String probe = "PATH=$PATH:/usr/sbin:/sbin; unshare --net --mount true && test -b \"$(losetup --find)\"";
+        return Shell.isRoot()
+                && Shell.run("sh", "-c", probe + " && echo yes || true").lines().anyMatch("yes"::equals);
+    }
+
     /** Returns a site whose disks support {@link #slowDown}. */
     static RootSite withDevices(Path dir, int nodes) throws IOException {
         return new RootSite(dir, nodes, true);

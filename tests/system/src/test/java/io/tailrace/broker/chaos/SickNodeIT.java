@@ -17,7 +17,10 @@ class SickNodeIT {
 
     @Test
     void clientsContinueAndTheNodeReturnsByItself() throws Exception {
-        assumeTrue(Shell.isRoot(), "network namespaces and loop devices need root");
+        // A run that names its faults, as bin/chaos does, must fail instead of being skipped.
+        assumeTrue(
+                System.getProperty("tailrace.chaos.faults") != null || RootSite.isAvailable(),
+                "needs root, network namespaces and loop devices");
         Path dir = Path.of("target", "chaos", "sick-" + ProcessHandle.current().pid())
                 .toAbsolutePath();
 
