@@ -19,14 +19,55 @@ jobs:
           - { name: reproducible, script: .ci/weekly reproducible }
           - { name: sbom, script: .ci/weekly sbom, result: packaging/target/licences }
           - { name: coverage, script: .ci/coverage, result: target/coverage/html }
+          - { name: ecosystem, script: .ci/weekly ecosystem }
+          - { name: kafka-peer, script: .ci/weekly kafka-peer, result: tests/system/target/conversations }
+          - { name: library, script: .ci/weekly library }
+          - { name: samples, script: .ci/weekly samples, packages: openjdk-17-jdk-headless }
+          - { name: earlier, script: .ci/weekly earlier, packages: haproxy }
+          - { name: faults, script: .ci/weekly faults, root: true }
+          - { name: planned, script: .ci/weekly planned, root: true, packages: kcat }
+          - name: foreign-clients
+            script: .ci/weekly foreign-clients
+            root: true # Ubuntu denies other users the namespaces of OneAddressIT
+            packages: kcat haproxy wine python3-venv krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # for the commit of the last release
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
           java-version: 25
           cache: maven
-      - run: ${{ matrix.script }}
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - if: matrix.name == 'foreign-clients'
+        uses: actions/setup-go@v5
+        with:
+          go-version-file: tests/system/src/test/resources/foreign-clients/go/go.mod
+          cache: false
+      - if: matrix.name == 'earlier'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - if: matrix.packages
+        run: sudo apt-get -q update && sudo DEBIAN_FRONTEND=noninteractive apt-get -q -y install ${{ matrix.packages }}
+      - if: ${{ !matrix.root }}
+        run: ${{ matrix.script }}
+      - if: matrix.root
+        run: |
+          trap 'sudo chown -R "$USER" .' EXIT
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" ${{ matrix.script }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.name }}-reports
+          path: |
+            **/target/*-reports
+            tests/system/target/chaos
+            !**/*.img
+          if-no-files-found: ignore
       - if: always() && matrix.result
         uses: actions/upload-artifact@v4
         with:
