@@ -209,8 +209,8 @@ final class DebugBundle {
                                             Errors.forCode(result.errorCode()).message()));
                     }
                 } catch (CommandException | KafkaException failure) {
-                    // The rest of the sentence is advice for a wrong --server.
-                    String why = CommandLine.messageOf(failure).replaceFirst(";.*", "");
+                    // The advice is meant for a wrong --server.
+                    String why = failure instanceof CommandException it ? it.reason() : CommandLine.messageOf(failure);
                     if (part == DebugPart.VERSION) {
                         return Collected.nothing("node " + node + ": " + why);
                     }

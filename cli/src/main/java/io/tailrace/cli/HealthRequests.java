@@ -51,10 +51,9 @@ final class HealthRequests {
             CommandException.check("the cluster", result.errorCode(), result.errorMessage());
             return result;
         } catch (CommandException failure) {
-            if (failure.getCause() instanceof ConnectException refused) {
+            if (failure.getCause() instanceof ConnectException) {
                 // The usual advice is to start a broker, but here the node is more likely part of the incident.
-                String advice = "; that node may be down, so ask another one with --server HOST:PORT";
-                throw new CommandException(failure.getMessage().replaceFirst(";.*", advice), refused);
+                throw failure.withAdvice("that node may be down, so ask another one with --server HOST:PORT");
             }
             throw failure;
         }

@@ -122,7 +122,7 @@ public final class Cluster implements AutoCloseable {
         }
         Address address = nodes.get(id);
         if (address == null) {
-            throw new CommandException("there is no node " + id + "; tailrace nodes lists them");
+            throw new CommandException("there is no node " + id).withAdvice("tailrace nodes lists them");
         }
         try {
             return ask(address, request, answer);
@@ -135,11 +135,13 @@ public final class Cluster implements AutoCloseable {
                     error.getCause() instanceof ConnectException || error.getCause() instanceof SocketTimeoutException;
             // If the unreachable address came from the cluster's metadata, point the user to advertised.listeners
             // instead of --server.
-            String sentence = bootstrap.contains(address)
-                    ? error.getMessage()
+            boolean isBootstrap = bootstrap.contains(address);
+            String reason = isBootstrap
+                    ? error.reason()
                     : "node %d says it is at %s, but %s (see advertised.listeners)"
-                            .formatted(id, address, error.getMessage().replaceFirst(";.*", ""));
-            throw new CommandException(sentence, error.getCause(), isGone || error.isRetriable());
+                            .formatted(id, address, error.reason());
+            throw new CommandException(reason, error.getCause(), isGone || error.isRetriable())
+                    .withAdvice(isBootstrap ? error.advice() : "");
         }
     }
 
@@ -229,7 +231,8 @@ public final class Cluster implements AutoCloseable {
             links.values().stream()
                     .filter(link -> !contains(nodes.values(), link.address()) || isSame(link.address(), address))
                     .forEach(Link::abort);
-            throw new CommandException(fenced.getMessage() + "; tailrace nodes shows its state", fenced, true);
+            throw new CommandException(String.valueOf(fenced.getMessage()), fenced, true)
+                    .withAdvice("tailrace nodes shows its state");
         }
     }
 
@@ -270,11 +273,10 @@ public final class Cluster implements AutoCloseable {
             return watch.await(() -> link.ask(request, answer), late -> {});
         } catch (ConnectionLost lost) {
             throw isNew && security.login().isEmpty()
-                    ? new CommandException(
-                            address + " closed the connection at the first request; if it requires a login, add"
-                                    + " --login NAME:PASSWORD",
-                            lost)
-                    : new CommandException(lost.getMessage() + "; its log may say why", lost, true);
+                    ? new CommandException(address + " closed the connection at the first request", lost)
+                            .withAdvice("if it requires a login, add --login NAME:PASSWORD")
+                    : new CommandException(String.valueOf(lost.getMessage()), lost, true)
+                            .withAdvice("its log may say why");
         }
     }
 

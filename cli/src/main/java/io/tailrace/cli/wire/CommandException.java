@@ -9,6 +9,11 @@ import org.jspecify.annotations.Nullable;
 /** A command failed. The message is one sentence for the user, with the cause and the next step. */
 public final class CommandException extends RuntimeException {
 
+    /** Marks the one message of a node that has its own advice. Its error code also stands for other causes. */
+    private static final String NODES_OWN_ADVICE = "more nodes";
+
+    private final String reason;
+    private final String advice;
     private final boolean isRetriable;
     private final Errors error;
 
@@ -22,11 +27,14 @@ public final class CommandException extends RuntimeException {
 
     /** @param isRetriable whether a retry may succeed */
     CommandException(String sentence, @Nullable Throwable cause, boolean isRetriable) {
-        this(sentence, cause, isRetriable, Errors.NONE);
+        this(sentence, "", cause, isRetriable, Errors.NONE);
     }
 
-    private CommandException(String sentence, @Nullable Throwable cause, boolean isRetriable, Errors error) {
-        super(sentence, cause, false, false);
+    private CommandException(
+            String reason, String advice, @Nullable Throwable cause, boolean isRetriable, Errors error) {
+        super(advice.isEmpty() ? reason : reason + "; " + advice, cause, false, false);
+        this.reason = reason;
+        this.advice = advice;
         this.isRetriable = isRetriable;
         this.error = error;
     }
@@ -38,7 +46,9 @@ public final class CommandException extends RuntimeException {
         // Prefix the resource's name only if the broker's message does not mention it already.
         String name = what.substring(what.indexOf(' ') + 1);
         return new CommandException(
-                (why.contains(name) ? why : what + ": " + why) + (why.contains("more nodes") ? "" : nextStep(error)),
+                (why.contains(name) ? why : what + ": " + why)
+                        + (why.contains(NODES_OWN_ADVICE) ? "" : nextStep(error)),
+                "",
                 null,
                 error.exception() instanceof RetriableException,
                 error);
@@ -49,6 +59,20 @@ public final class CommandException extends RuntimeException {
         if (code != 0) {
             throw refused(what, code, brokerMessage);
         }
+    }
+
+    /** Returns a copy whose message ends with this next step, instead of one that was added before. */
+    public CommandException withAdvice(String nextStep) {
+        return new CommandException(reason, nextStep, getCause(), isRetriable, error);
+    }
+
+    /** Returns the message without the part that {@link #withAdvice} has added. */
+    public String reason() {
+        return reason;
+    }
+
+    String advice() {
+        return advice;
     }
 
     @Override

@@ -51,46 +51,45 @@ final class Dial {
 
     static CommandException toCommandException(Address at, IOException failure) {
         if (failure instanceof UnknownHostException) {
-            return new CommandException(
-                    "there is no host " + at.host() + "; name a broker with --server HOST:PORT", failure);
+            return new CommandException("there is no host " + at.host(), failure)
+                    .withAdvice("name a broker with --server HOST:PORT");
         }
         if (failure instanceof SSLException) {
-            return new CommandException(tls(at, String.valueOf(failure.getMessage())), failure);
+            return tls(at, failure);
         }
         if (failure instanceof ConnectException) {
-            return new CommandException(
-                    "nothing listens on " + at
-                            + "; start a broker with bin/tailrace start, or name one with --server HOST:PORT",
-                    failure);
+            return new CommandException("nothing listens on " + at, failure)
+                    .withAdvice("start a broker with bin/tailrace start, or name one with --server HOST:PORT");
         }
         if (failure instanceof SocketTimeoutException) {
-            return new CommandException(
-                    at + " does not answer; check the address and the firewall, or name another broker with --server",
-                    failure);
+            return new CommandException(at + " does not answer", failure)
+                    .withAdvice("check the address and the firewall, or name another broker with --server");
         }
-        return new CommandException(
-                "cannot talk to " + at + ": " + failure.getMessage() + "; name another broker with --server", failure);
+        return new CommandException("cannot talk to " + at + ": " + failure.getMessage(), failure)
+                .withAdvice("name another broker with --server");
     }
 
-    private static String tls(Address at, String why) {
+    private static CommandException tls(Address at, IOException failure) {
+        String why = String.valueOf(failure.getMessage());
         if (why.contains("Unsupported or unrecognized SSL message")) {
-            return at + " does not speak TLS; leave out --tls (or security.protocol)";
+            return new CommandException(at + " does not speak TLS", failure)
+                    .withAdvice("leave out --tls (or security.protocol)");
         }
         if (why.contains("Remote host terminated")) {
-            return at
-                    + " closed the connection before it was encrypted; if it speaks no TLS, leave out --tls, else see"
-                    + " its log";
+            return new CommandException(at + " closed the connection before it was encrypted", failure)
+                    .withAdvice("if it speaks no TLS, leave out --tls, else see its log");
         }
         if (why.contains("PKIX") || why.contains("trustAnchors")) {
-            return "the certificate of " + at
-                    + " is not trusted by this machine; add -X ssl.truststore.type=PEM -X"
-                    + " ssl.truststore.location=FILE";
+            return new CommandException("the certificate of " + at + " is not trusted by this machine", failure)
+                    .withAdvice("add -X ssl.truststore.type=PEM -X ssl.truststore.location=FILE");
         }
         if (why.contains("No subject alternative") || why.contains("No name matching")) {
-            return "the certificate of " + at + " is for another name: " + why;
+            return new CommandException("the certificate of " + at + " is for another name: " + why, failure);
         }
-        return why.contains("certificate_required") || why.contains("bad_certificate")
-                ? at + " requires a client certificate; name its file with -X ssl.keystore.location=FILE"
-                : "no TLS with " + at + ": " + why;
+        if (why.contains("certificate_required") || why.contains("bad_certificate")) {
+            return new CommandException(at + " requires a client certificate", failure)
+                    .withAdvice("name its file with -X ssl.keystore.location=FILE");
+        }
+        return new CommandException("no TLS with " + at + ": " + why, failure);
     }
 }

@@ -94,7 +94,7 @@ final class Link implements AutoCloseable {
             return link;
         } catch (ConnectionLost lost) {
             close(socket);
-            throw new CommandException(lost.getMessage() + " while logging in; its log may say why", lost);
+            throw new CommandException(lost.getMessage() + " while logging in", lost).withAdvice("its log may say why");
         } catch (IOException failure) {
             close(socket);
             throw Dial.toCommandException(address, failure);
@@ -110,14 +110,11 @@ final class Link implements AutoCloseable {
             send(new ApiVersionsRequestData(), (short) 0);
             read(answer, (short) 18, (short) 0);
         } catch (SocketTimeoutException silent) {
-            throw new CommandException(
-                    address + " accepts connections but does not respond; check that it is a broker, and see its log",
-                    silent);
+            throw new CommandException(address + " accepts connections but does not respond", silent)
+                    .withAdvice("check that it is a broker, and see its log");
         } catch (EOFException closed) {
-            throw new CommandException(
-                    address
-                            + " closed the connection at once; it may still be starting. If it requires TLS, add --tls; else see its log",
-                    closed);
+            throw new CommandException(address + " closed the connection at once", closed)
+                    .withAdvice("it may still be starting. If it requires TLS, add --tls; else see its log");
         }
         answer.apiKeys().forEach(api -> known.put(api.apiKey(), api));
     }
@@ -133,9 +130,8 @@ final class Link implements AutoCloseable {
             throw new ConnectionLost(address + " closed the connection", closed);
         } catch (SocketTimeoutException silent) {
             close();
-            throw new CommandException(
-                    "no answer from " + address + " in " + REQUEST_TIMEOUT_MS / 1000 + " s; its log may say why",
-                    silent);
+            throw new CommandException("no answer from " + address + " in " + REQUEST_TIMEOUT_MS / 1000 + " s", silent)
+                    .withAdvice("its log may say why");
         } catch (IOException lost) {
             close();
             throw new ConnectionLost("the connection to " + address + " broke: " + lost.getMessage(), lost);
@@ -191,11 +187,12 @@ final class Link implements AutoCloseable {
             throw new CommandException(address + " requires TLS: add --tls");
         }
         if (size == HTTP) {
-            throw new CommandException(
-                    address + " is a web server; brokers of Kafka's protocol mostly listen on port 9092");
+            throw new CommandException(address + " is a web server")
+                    .withAdvice("brokers of Kafka's protocol mostly listen on port 9092");
         }
         if (size <= 0 || size > MAX_RESPONSE_BYTES) {
-            throw new CommandException(address + " does not speak Kafka's protocol; name a broker with --server");
+            throw new CommandException(address + " does not speak Kafka's protocol")
+                    .withAdvice("name a broker with --server");
         }
         byte[] bytes = new byte[size];
         in.readFully(bytes);

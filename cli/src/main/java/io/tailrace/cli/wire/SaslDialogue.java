@@ -58,15 +58,15 @@ final class SaslDialogue {
         SaslHandshakeResponseData answer =
                 link.ask(new SaslHandshakeRequestData().setMechanism(mechanism), new SaslHandshakeResponseData());
         if (answer.errorCode() == Errors.ILLEGAL_SASL_STATE.code()) {
-            throw new CommandException(
-                    "this broker does not use SASL on that port; remove the login, which comes from --login,"
+            throw new CommandException("this broker does not use SASL on that port")
+                    .withAdvice("remove the login, which comes from --login,"
                             + " security.protocol or the profile in use (see tailrace profiles)");
         }
         if (answer.errorCode() != 0) {
             throw new CommandException(
-                    "the broker supports " + String.join(", ", answer.mechanisms()) + ", not " + mechanism
-                            + "; choose one with -X sasl.mechanism=NAME",
-                    new UnsupportedSaslMechanismException(mechanism));
+                            "the broker supports " + String.join(", ", answer.mechanisms()) + ", not " + mechanism,
+                            new UnsupportedSaslMechanismException(mechanism))
+                    .withAdvice("choose one with -X sasl.mechanism=NAME");
         }
     }
 
@@ -86,9 +86,9 @@ final class SaslDialogue {
                 link.ask(new SaslAuthenticateRequestData().setAuthBytes(token), new SaslAuthenticateResponseData());
         if (answer.errorCode() != 0) {
             throw new CommandException(
-                    "the broker rejected the login of " + login.user() + ": " + answer.errorMessage()
-                            + "; check the name and the password",
-                    new SaslAuthenticationException(answer.errorMessage()));
+                            "the broker rejected the login of " + login.user() + ": " + answer.errorMessage(),
+                            new SaslAuthenticationException(answer.errorMessage()))
+                    .withAdvice("check the name and the password");
         }
         return answer.authBytes();
     }
