@@ -145,12 +145,12 @@ public record NetworkConfig(
                     .ifPresent(max -> ofListeners.put(listener.name(), max));
             settings.get(listener, CREATION_RATE); // only checks it: the quotas read it for each connection
         }
-        long queued = settings.get(QUEUED_MAX);
+        long queued = settings.explicit(QUEUED_MAX).orElse(-1L);
         long usual = Long.parseLong(QUEUED_MAX.fallback());
         long idleMs = settings.get(IDLE);
         return new NetworkConfig(
                 settings.get(REQUEST_MAX),
-                queued > 0 && queued != usual ? queued : Math.min(usual, PlatformDependent.maxDirectMemory() / 3),
+                queued > 0 ? queued : Math.min(usual, PlatformDependent.maxDirectMemory() / 3),
                 settings.get(CONNECTION_REQUESTS),
                 settings.get(MAX_CONNECTIONS),
                 Map.copyOf(ofListeners),
