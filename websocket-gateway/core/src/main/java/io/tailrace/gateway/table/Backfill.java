@@ -42,6 +42,9 @@ final class Backfill {
     /** Compaction may have removed a key for a newer record. The batch is complete when the table has read that. */
     private long completeAt;
 
+    /** True if the read in flight may have seen an earlier end of the log than {@link #completeAt}. */
+    private boolean isReadOlder;
+
     Backfill(PartitionRows partition, Table table, KeyRanges.Kind kind) {
         this.partition = partition;
         this.table = table;
@@ -60,6 +63,14 @@ final class Backfill {
 
     boolean awaitsRead() {
         return partition.position().offset() < completeAt;
+    }
+
+    /** Notes a read at the position. One that began later and has reached the end of the log corrects {@link #completeAt}. */
+    void onRead(boolean isAtEnd) {
+        if (isAtEnd && !isReadOlder) {
+            completeAt = 0;
+        }
+        isReadOlder = false;
     }
 
     /** Returns the lowest offset at which this may still add a version. */
@@ -129,6 +140,7 @@ final class Backfill {
         partition.notePast(history, startedMs <= expiryMs);
         if (history.completeFrom() > 0) {
             completeAt = Math.max(completeAt, logEnd);
+            isReadOlder = true;
         }
     }
 

@@ -125,6 +125,14 @@ final class PartitionRows {
         add(read, key -> table.ranges().covers(key, any -> true));
         position = read.next();
         selectedUpTo = lastRange;
+        // A leader in doubt reports an end beyond its records, which an idle log never reaches.
+        boolean isAtEnd = position.offset() >= read.logEnd();
+        if (isAtEnd) {
+            resumableAt = 0;
+            missingUntil = 0;
+        }
+        keys.onRead(isAtEnd);
+        prefixes.onRead(isAtEnd);
         startAt(read.logStart());
         removeMissing();
         prune();

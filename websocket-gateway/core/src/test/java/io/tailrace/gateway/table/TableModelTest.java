@@ -93,6 +93,47 @@ final class TableModelTest {
     }
 
     @Test
+    void aKeyThatJoinsDuringAReadGetsTheRecordsThatThisReadHasSkipped() {
+        World world = new World(2);
+        world.settle();
+        world.clients.getLast().leave();
+        world.write(0, "a0", "{}");
+        world.reading.put(0, world.startRead(0));
+        world.clients.getLast().arrive();
+        world.backfill(0, KeyRanges.Kind.PREFIX);
+        world.settle();
+    }
+
+    @Test
+    void aTableDoesNotWaitForAnEndThatALeaderInDoubtHasOverstated() {
+        World world = new World(0);
+        world.write(0, "a", null);
+        world.write(0, "b", "{}");
+        world.settle();
+        world.write(0, "c", null);
+        world.write(0, "d", "{}");
+        world.compact(0, 3);
+        for (boolean loadsAnew : List.of(false, true)) {
+            if (loadsAnew) {
+                world.load(false);
+            }
+            PartitionRows rows = world.partitions.getFirst();
+            world.overstatement = 1;
+            for (int i = 0; i < 5; i++) {
+                world.read(0);
+                world.backfill(0, KeyRanges.Kind.PREFIX);
+                rows.startAudit();
+                world.audit(0);
+            }
+            assertThat(rows.awaitsRead()).isTrue();
+            world.overstatement = 0;
+            world.settle();
+            assertThat(rows.awaitsRead()).isFalse();
+            assertThat(rows.isExact()).isTrue();
+        }
+    }
+
+    @Test
     void randomBytesAreATokenOrNone() {
         Random random = new Random(1);
         for (int i = 0; i < 5_000; i++) {
@@ -122,6 +163,7 @@ final class TableModelTest {
         private List<PartitionRows> partitions;
         private long clockMs;
         private int resumes;
+        private int overstatement;
 
         World(int seed) {
             this.seed = seed;
@@ -247,7 +289,7 @@ final class TableModelTest {
                     out.bytes(),
                     new Position(until, 0),
                     starts[partition],
-                    ends[partition],
+                    ends[partition] + overstatement,
                     history(partition, from, until),
                     null);
         }
@@ -271,7 +313,7 @@ final class TableModelTest {
                             last.values().stream().mapToLong(it -> it).sorted().toArray()),
                     isBackwards ? call.from() : from + length,
                     isBackwards ? from : call.until(),
-                    ends[partition],
+                    ends[partition] + overstatement,
                     history(partition, from, from + length));
         }
 
