@@ -22,8 +22,9 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Has the wrong replicas of a partition copied again, in place and one at a time. The partition keeps all its replicas,
- * so an interrupted repair can simply be run again.
+ * Has the wrong replicas of a partition copied again, one at a time. A repair in place leaves the assignment
+ * as it is, so it can be interrupted. If the ISR cannot spare a replica, or its node runs a release before 0.6.0, the
+ * partition moves away from that node and back instead.
  */
 record ReplicaRepair(Cluster cluster, TopicPartition partition, List<Integer> replicas) {
 
@@ -47,8 +48,11 @@ record ReplicaRepair(Cluster cluster, TopicPartition partition, List<Integer> re
         }
         try {
             for (int node : wrong) {
-                int epoch = Retry.with(STEP_TIMEOUT_MS, () -> begin(node, wrong));
-                // The report of a corrupt replica raises the epoch, and takes the replica out of the ISR.
+                int epoch = Retry.with(STEP_TIMEOUT_MS, () -> electRightLeader(wrong));
+                if (!canSpareReplica() || !Retry.with(STEP_TIMEOUT_MS, () -> beginInPlace(node))) {
+                    moveAwayAndBack(node);
+                }
+                // Either way, one change raises the epoch and takes the replica out of the ISR.
                 await(
                         STEP_TIMEOUT_MS,
                         it -> it.leaderEpoch() > epoch,
@@ -69,8 +73,8 @@ record ReplicaRepair(Cluster cluster, TopicPartition partition, List<Integer> re
         }
     }
 
-    /** Tells a node to copy its replica again, and returns the leader epoch from before. */
-    private int begin(int node, Set<Integer> wrong) {
+    /** Returns the epoch of a leader that is not wrong, or asks for one and throws a retriable error. */
+    private int electRightLeader(Set<Integer> wrong) {
         MetadataResponsePartition before = state();
         if (wrong.contains(before.leaderId())) {
             ElectLeadersRequestData election = new ElectLeadersRequestData().setTimeoutMs(STEP_TIMEOUT_MS);
@@ -84,6 +88,18 @@ record ReplicaRepair(Cluster cluster, TopicPartition partition, List<Integer> re
                     null);
             throw notYet("node " + before.leaderId() + " still leads");
         }
+        return before.leaderEpoch();
+    }
+
+    /** Returns false also if the user may not read the topic's settings. */
+    private boolean canSpareReplica() {
+        return Topics.configs(cluster, partition.topic()).configs().stream()
+                .anyMatch(it -> it.name().equals("min.insync.replicas")
+                        && Integer.parseInt(it.value().strip()) < replicas.size());
+    }
+
+    /** Tells a node to copy its replica again. Returns false if the node does not accept that command. */
+    private boolean beginInPlace(int node) {
         AlterConfigsResource command = new AlterConfigsResource()
                 .setResourceType(RepairProtocol.RESOURCE_TYPE)
                 .setResourceName(partition.topic());
@@ -96,12 +112,28 @@ record ReplicaRepair(Cluster cluster, TopicPartition partition, List<Integer> re
         var response = cluster.node(node, request, new IncrementalAlterConfigsResponseData())
                 .responses()
                 .getFirst();
-        if (response.errorCode() == Errors.INVALID_REQUEST.code()) {
-            throw new CommandException(
-                    "not repaired, because node " + node + " runs a release before 0.6.0; upgrade it first");
+        if (response.errorCode() == Errors.REPLICA_NOT_AVAILABLE.code()) {
+            throw notYet("node " + node + " leads, or a replica is out of sync");
         }
-        CommandException.check("partition " + partition, response.errorCode(), response.errorMessage());
-        return before.leaderEpoch();
+        return response.errorCode() == Errors.NONE.code();
+    }
+
+    /** Writes continue meanwhile, because a replica that is being added does not count towards the minimum ISR. */
+    private void moveAwayAndBack(int node) {
+        List<Integer> all = state().replicaNodes();
+        Reassignments.move(
+                cluster, partition, all.stream().filter(it -> it != node).toList());
+        try {
+            await(
+                    STEP_TIMEOUT_MS,
+                    it -> !Reassignments.sizes(cluster, node).containsKey(partition),
+                    "node " + node + " has not deleted " + partition);
+        } finally {
+            Retry.with(STEP_TIMEOUT_MS, () -> {
+                Reassignments.move(cluster, partition, all);
+                return all;
+            });
+        }
     }
 
     private void await(long timeoutMs, Predicate<MetadataResponsePartition> condition, String failure) {

@@ -76,11 +76,7 @@ public final class NodeRecovery {
             StoredLog.Content last = metadata();
             SurvivorImage own = refused().orElse(new SurvivorImage(next.recoveries(), last.image()));
             if (survivors.getFirst() == config.node().id()) {
-                ClusterImage image = Recovery.asOrigin(own.image(), own.recovery());
-                // The epochs must also pass those of each recovery that this node has refused to join.
-                for (int number = own.recovery(); number <= next.recoveries(); number++) {
-                    image = Recovery.of(image, Set.copyOf(survivors));
-                }
+                ClusterImage image = Recovery.of(own.image(), Set.copyOf(survivors), own.recovery(), next.recoveries());
                 found.log().seed(next, image, last.position(), self());
             } else {
                 own.write(found.log().dir());

@@ -81,7 +81,8 @@ record SurvivorImage(int recovery, ClusterImage image) {
             throw new IOException("the cluster was recovered from older metadata than that of node " + nodeId
                     + ", which would delete its replica of " + forgotten.getFirst() + " (" + forgotten.size()
                     + " in all). Stop all nodes, and run tailrace recover again with this node first in --nodes."
-                    + " To give up those replicas instead, delete " + file);
+                    + " If you have done that for another node, or want to give up those replicas, copy their"
+                    + " directories elsewhere, and delete " + file);
         }
         Files.delete(file);
         SyncedFile.syncFolderOf(file);

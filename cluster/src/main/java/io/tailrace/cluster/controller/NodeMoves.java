@@ -178,6 +178,16 @@ public final class NodeMoves {
         draft.emitEach(List.of(new PartitionChanged(topic.id(), after.after(before))));
     }
 
+    /** Empties each ELR that only waits for its leader, because this node runs a release that would commit regardless. */
+    void downgraded(int node, Draft draft) {
+        change(index.on(node, draft.image()), draft, (partition, rules) -> Optional.of(partition)
+                .filter(it -> !it.elr().isEmpty()
+                        && it.late().isEmpty()
+                        && it.leader() != PartitionImage.NO_LEADER
+                        && it.isr().size() >= it.effectiveMinIsr(rules.minInSync()))
+                .map(it -> it.withElr(List.of(), List.of()).after(it)));
+    }
+
     /** Elects leaders for the leaderless partitions of a node that has become active again. */
     void arrived(int node, Draft draft) {
         change(index.on(node, draft.image()), draft, Leadership::with);

@@ -67,12 +67,22 @@ public final class Recovery {
         return next.buildAt(last.version() + VERSION_GAP);
     }
 
-    /** Returns the image with a record that the recovery with this number begins from it. */
-    public static ClusterImage asOrigin(ClusterImage last, int recovery) {
-        ImageBuilder next = ImageBuilder.from(last);
-        next.apply(new ConfigChanged(
-                ORIGINS, Map.of(Integer.toString(recovery), Long.toString(last.version())), List.of()));
-        return next.buildAt(last.version());
+    /**
+     * Like {@link #of(ClusterImage, Set)}, and records the origin for {@link #forgottenReplicas}.
+     *
+     * @param first the number of the first recovery after {@code last}
+     * @param recovery the number of this one; higher if the node has refused to join the others
+     */
+    public static ClusterImage of(ClusterImage last, Set<Integer> survivors, int first, int recovery) {
+        ClusterImage image = last;
+        // The epochs must pass those of each refused recovery, and nothing is known of what followed it.
+        for (int number = first; number <= recovery; number++) {
+            long origin = number == first ? last.version() : 0;
+            ImageBuilder next = ImageBuilder.from(image);
+            next.apply(new ConfigChanged(ORIGINS, Map.of(Integer.toString(number), Long.toString(origin)), List.of()));
+            image = of(next.buildAt(image.version()), survivors);
+        }
+        return image;
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
 import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
+import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -252,6 +254,28 @@ class HandoversTest {
 
         fence(3);
 
+        assertThat(harness.partition().elr()).isEmpty();
+    }
+
+    @Test
+    void emptiesTheElrBeforeADowngradedLeaderContinues() {
+        placeAwayFromTheController();
+        fence(3);
+        BrokerImage leader = harness.broker(2);
+        // After a stop of all nodes, the leader registers with a new controller, and has never been fenced.
+        harness.step(new ControllerEvent.LeadershipChanged(2, ControllerHarness.NODE));
+        assertThat(harness.partition().elr()).containsExactly(3);
+
+        harness.ask(new ControllerRequest.RegisterBroker(
+                2,
+                new Uuid(leader.incarnationId().getMostSignificantBits(), 77),
+                ControllerHarness.CLUSTER,
+                leader.endpoints(),
+                leader.rack(),
+                leader.epoch(),
+                Map.of()));
+
+        assertLedBy(2);
         assertThat(harness.partition().elr()).isEmpty();
     }
 

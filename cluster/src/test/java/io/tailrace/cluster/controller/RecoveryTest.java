@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.cluster.controller.Recovery.Holding;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ImageBuilder;
 import io.tailrace.cluster.metadata.MetadataRecord.BrokerRegistered;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -32,6 +34,28 @@ class RecoveryTest {
 
     private static PartitionImage recovered(PartitionImage partition) {
         return Recovery.of(image(partition), SURVIVORS).partition("t", 0).orElseThrow();
+    }
+
+    @Test
+    void noSurvivorDeletesAReplicaOfWhichTheRecoveryKnowsNothing() {
+        ControllerHarness cluster = ControllerHarness.leadingThree();
+        TopicPartition moved = new TopicPartition("t", 0);
+        Set<Integer> both = Set.of(1, 2);
+        cluster.place(1, 1);
+        ClusterImage older = cluster.published();
+        cluster.ask(new ControllerRequest.AlterReassignments(
+                List.of(new ControllerRequest.Reassignment(moved, Optional.of(List.of(2)))), true));
+        cluster.alter(1, cluster.inSync(new Integer[] {1, 2}));
+        ClusterImage newer = cluster.published();
+
+        ClusterImage misordered = Recovery.of(older, both, 1, 1);
+        ClusterImage repeated = Recovery.of(newer, both, 1, 2);
+
+        assertThat(Recovery.forgottenReplicas(1, older, 1, Recovery.of(newer, both, 1, 1)))
+                .isEmpty();
+        assertThat(Recovery.forgottenReplicas(2, newer, 1, misordered)).containsExactly(moved);
+        assertThat(Recovery.forgottenReplicas(2, newer, 1, repeated)).isEmpty();
+        assertThat(Recovery.forgottenReplicas(1, misordered, 2, repeated)).containsExactly(moved);
     }
 
     @Test

@@ -15,7 +15,7 @@ import java.util.Optional;
 public enum ProblemCode {
     NO_MAJORITY(
             CRITICAL,
-            "No partition gets a new leader, consumer groups stop, and writes wait for the missing replicas.",
+            "No partition gets a new leader, and groups and writes wait for their missing replicas.",
             "Start the missing voters, restart those that hang, or repair the network to them."),
     CLUSTER_CONFLICT(
             CRITICAL,

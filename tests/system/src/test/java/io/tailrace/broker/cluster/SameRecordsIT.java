@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.command.TypedLine;
 import io.tailrace.cli.CommandLine;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.LogLines;
@@ -163,7 +164,17 @@ final class SameRecordsIT {
         assertThat(hasValue(3, "differs")).isTrue();
 
         assertThat(verify("differs")).startsWith("1: ").containsPattern("differs +0 +3 +has missed .* offset 0");
-        assertThat(verify("differs", "--repair")).startsWith("0: ").contains("is copied again");
+        set(ConfigResource.Type.TOPIC, "differs", "min.insync.replicas", "3");
+        eventually(() -> assertThat(TypedLine.run(NODES[0].address(), new byte[0], "topics", "config", "differs")
+                        .lines())
+                .anyMatch(it -> it.matches(".*min.insync.replicas\\W+3.*")));
+        try (LogLines log = new LogLines("io.tailrace.broker.partitions.HostedPartitions")) {
+            assertThat(verify("differs", "--repair")).startsWith("0: ").contains("is copied again");
+
+            assertThat(log.messages())
+                    .as("a repair in place would stop writes")
+                    .noneMatch(it -> it.startsWith("differs-0: deleting the log: it is corrupt"));
+        }
 
         awaitInSync("differs");
         assertThat(hasValue(3, "differs")).isFalse();
