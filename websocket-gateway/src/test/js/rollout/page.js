@@ -33,6 +33,13 @@ export class Numbers {
   }
 }
 
+/** A token's producer id from a node before 0.6.0 has no signature, so its unanswered records fail with "unknown" at a newer one. */
+export function onWriteFailed(writer, number, { code, message }, readers) {
+  if (code === 'unknown' && OPTIONS.mixed) for (const it of readers) it.unknown.add(number);
+  else if (code !== 'unavailable') problems.push(`${writer}: ${code} ${message}`);
+  count(`refused writes: ${message}`);
+}
+
 export class Page {
   /** The longest time from `publish` to the record's arrival. */
   longestDelayMs = 0;
@@ -76,17 +83,10 @@ export class Page {
     const number = ++this.#written;
     this.#inFlight++;
     this.#client.publish('inbox', { number, at: performance.now() }, { key: this.#name })
-      .then(() => this.#numbers.onAcknowledged(number), (failure) => this.#onFailure(number, failure))
+      .then(() => this.#numbers.onAcknowledged(number), (failure) => onWriteFailed(this.#name, number, failure, [this.#numbers]))
       .finally(() => this.#inFlight--);
     if (this.#sendsSignals) this.#presence.send({ number });
     if (this.#looksUp && number % 3 === 0) inBackground(`a look-up of ${this.#name}`, () => this.#lookUp());
-  }
-
-  /** A token's producer id from a node before 0.6.0 has no signature, so its unanswered records fail with "unknown" at a newer one. */
-  #onFailure(number, { code, message }) {
-    if (code === 'unknown' && OPTIONS.mixed) this.#numbers.unknown.add(number);
-    else if (code !== 'unavailable') problems.push(`${this.#name}: ${code} ${message}`);
-    count(`refused writes: ${message}`);
   }
 
   /** Returns what the page still waits for. */

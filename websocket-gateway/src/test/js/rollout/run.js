@@ -19,6 +19,7 @@ while (pages.length < size) {
   const some = Array.from({ length: Math.min(OPENED_AT_ONCE, size - pages.length) }, (none, i) => new Page(pages.length + i));
   pages.push(...some);
   await settle(() => some.flatMap((it) => it.missing()));
+  if (problems.length > 0) finish();
 }
 
 let due = 0;
@@ -27,6 +28,7 @@ const writes = setInterval(() => {
   for (due += (Number(OPTIONS.rate) * TICK_MS) / 1000; written < due; written++) pages[written % size].write();
 }, TICK_MS);
 await settle(() => (workers.isReady && pages.every((it) => it.longestDelayMs > 0) ? [] : ['some pages or workers have got no record']));
+if (problems.length > 0) finish();
 takeDelays();
 console.log('ready');
 
@@ -34,15 +36,19 @@ const longest = pages.map(() => 0);
 for await (const phase of createInterface({ input: process.stdin })) {
   const delays = takeDelays();
   delays.forEach((it, i) => (longest[i] = Math.max(longest[i], it)));
-  console.log(`${phase}: ${summary(delays)}; ${JSON.stringify(counts)}`);
+  console.log(`${phase}: ${summary(delays)}; ${problems.length} problems after ${Math.round(process.uptime())} s; ${JSON.stringify(counts)}`);
 }
 
 clearInterval(writes);
 clearInterval(jobs);
 await settle(() => [...pages, workers].flatMap((it) => it.missing()));
 console.log(`all phases: ${summary(longest)}; ${JSON.stringify(counts)}`);
-console.log(problems.length === 0 ? `${size} pages passed` : `${problems.length} problems:\n${problems.slice(0, 30).join('\n')}`);
-process.exit(problems.length === 0 ? 0 : 1);
+finish();
+
+function finish() {
+  console.log(problems.length === 0 ? `${size} pages passed` : `${problems.length} problems:\n${problems.slice(0, 30).join('\n')}`);
+  process.exit(problems.length === 0 ? 0 : 1);
+}
 
 function takeDelays() {
   const delays = pages.map((it) => it.longestDelayMs);

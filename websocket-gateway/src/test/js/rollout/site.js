@@ -52,7 +52,16 @@ export async function settle(missing) {
   }
 }
 
-async function tokenFor(name, grants) {
+/** The backend has few connections. A node hashes the password for each request that arrives while it has no cached result. */
+const backendQueues = Array(8).fill(Promise.resolve());
+
+function tokenFor(name, grants) {
+  const token = backendQueues.shift().then(() => requestToken(name, grants));
+  backendQueues.push(token.catch(() => {})); // the caller gets the failure
+  return token;
+}
+
+async function requestToken(name, grants) {
   const request = { method: 'POST', headers: { ...LOGIN, 'content-type': 'application/json' }, body: JSON.stringify({ name, grants, seconds: 3600 }) };
   const response = await fetch(`${OPTIONS.url}/v1/tokens`, request);
   if (!response.ok) throw Object.assign(new Error(await response.text()), { retriable: true });

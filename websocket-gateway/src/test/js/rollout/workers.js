@@ -2,7 +2,7 @@
 // A member of a consumer group, a member of a share group and an event stream, which all read the topic "jobs".
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Numbers } from './page.js';
+import { Numbers, onWriteFailed } from './page.js';
 import { LOGIN, OPTIONS, count, disruption, inBackground, open } from './site.js';
 
 const GRANTS = [{ topic: 'jobs', groups: ['readers', 'sharers'] }];
@@ -34,7 +34,7 @@ export class Workers {
       this.#acknowledged.push(number);
       this.#group.onAcknowledged(number);
       this.#stream.onAcknowledged(number);
-    }, ({ message }) => count(`refused writes: ${message}`));
+    }, (failure) => onWriteFailed('the writer', number, failure, [this.#group, this.#stream]));
   }
 
   missing() {

@@ -25,6 +25,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -57,6 +58,11 @@ final class RolloutIT {
     private static final List<String> TOPICS = List.of("inbox", "rooms", "jobs");
     private static final String LOGIN = "shop:secret";
 
+    /** The node that restarts last has three quarters of the pages by then, so a full run has the launcher's heap. */
+    private static final List<String> JVM_FLAGS = NodeJvm.SMALL.stream()
+            .map(it -> IS_FULL && it.startsWith("-Xmx") ? "-Xmx512m" : it)
+            .toList();
+
     /** The port of HAProxy, and then those of the nodes. */
     private final List<Integer> ports = Stream.generate(FreePorts::one).limit(5).toList();
 
@@ -66,17 +72,29 @@ final class RolloutIT {
     Path dir;
 
     private ClusterProcesses nodes;
+    private int startedNodes;
 
     @AfterEach
     void close() throws IOException {
         programs.forEach(it -> it.destroyForcibly().onExit().join());
         nodes.close();
+        for (int node = 1; node <= startedNodes; node++) {
+            System.out.println("node " + node + ":");
+            print(node, ".*HTTP clients.*");
+            print(node, ".*WARN.*");
+            print(node, ".*(ERROR|Exception).*|\tat .*");
+        }
         System.out.println(output());
+    }
+
+    private void print(int node, String pattern) throws IOException {
+        nodes.printed(node).stream().filter(it -> it.matches(pattern)).limit(100).forEach(System.out::println);
     }
 
     @Test
     void pagesLoseNothingAndNoMemberLeaves() throws Exception {
         nodes = new ClusterProcesses(dir, 4);
+        System.out.println("the logs are in " + dir);
         startCluster();
         startProxy();
         Process pages = startPages();
@@ -88,13 +106,13 @@ final class RolloutIT {
             for (int node = 1; node <= RESTARTS; node++) {
                 nodes.stop(node);
                 phases.println("stop of node " + node);
-                start(node, NodeJvm.tailrace(NodeJvm.SMALL));
+                start(node, NodeJvm.tailrace(JVM_FLAGS));
                 awaitReady(node);
                 awaitProxy(3);
                 phases.println("start of node " + node);
             }
             if (IS_FULL) {
-                start(4, NodeJvm.tailrace(NodeJvm.SMALL));
+                start(4, NodeJvm.tailrace(JVM_FLAGS));
                 awaitReady(4);
             }
             if (EARLIER.isEmpty() || RESTARTS == 3) {
@@ -104,20 +122,16 @@ final class RolloutIT {
                 nodes.stop(1);
                 phases.println("moves to old and new nodes");
             }
+        } finally {
+            // The pages' findings also matter if a phase has failed.
+            pages.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
-        int exitCode = pages.waitFor();
-        for (int node = 1; node <= NODES; node++) {
-            nodes.printed(node).stream()
-                    .filter(it -> it.matches(".*(HTTP clients|WARN|ERROR|Exception).*|\tat .*"))
-                    .limit(60)
-                    .forEach(System.out::println);
-        }
-        assertThat(exitCode).as(output()).isZero();
+        assertThat(pages.exitValue()).as(output()).isZero();
     }
 
     private void startCluster() throws Exception {
         List<String> command =
-                EARLIER.isEmpty() ? NodeJvm.tailrace(NodeJvm.SMALL) : EarlierRelease.command(EARLIER, dir);
+                EARLIER.isEmpty() ? NodeJvm.tailrace(JVM_FLAGS) : EarlierRelease.command(EARLIER, dir);
         for (int node = 1; node <= 3; node++) {
             start(node, command);
         }
@@ -155,11 +169,13 @@ final class RolloutIT {
                 Stream.of(1, 2, 3)
                         .map(it -> "127.0.0.1:" + nodes.clusterPort(it))
                         .collect(Collectors.joining(","))));
+        if (EARLIER.isEmpty()) {
+            // The nodes and all pages share a few cores. The default would ask for 500 moves a second in a full run.
+            settings.put("http.shutdown.move.ms", "80000");
+        }
         if (!IS_FULL && EARLIER.isEmpty()) {
             // No timeout may expire on a busy machine.
             settings.putAll(Map.of(
-                    "http.shutdown.move.ms",
-                    "80000",
                     "broker.heartbeat.interval.ms",
                     "20000",
                     "broker.session.timeout.ms",
@@ -171,6 +187,7 @@ final class RolloutIT {
                 settings.entrySet().stream()
                         .flatMap(it -> Stream.of(it.getKey(), it.getValue()))
                         .toArray(String[]::new));
+        startedNodes = Math.max(startedNodes, node);
     }
 
     private void awaitReady(int node) {
@@ -236,7 +253,7 @@ final class RolloutIT {
     /** Waits until the node that started last has pages. A full run waits until all nodes are within 20 % of the mean. */
     private void awaitBalance() throws Exception {
         long startNs = System.nanoTime();
-        await().atMost(TIMEOUT.multipliedBy(2))
+        await().atMost(IS_FULL ? TIMEOUT : TIMEOUT.multipliedBy(2))
                 .pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() -> {
                     List<Long> sockets = sockets();
