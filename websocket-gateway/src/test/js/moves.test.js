@@ -10,7 +10,7 @@ const STOPPING = { type: 'move', reason: 'stopping', withinMs: 10_000 };
 const DECLINED = { type: 'drain', afterMs: 0 };
 
 /** Returns a client in simulated time. Each socket records its frames and its close code. `welcome` responds to a moving client. */
-function site(t, welcome = () => ({}), options = {}) {
+function site(t, welcome = () => ({}), options = {}, features = ['presence', 'signals', 'table']) {
   let now = 0;
   const timers = new Map();
   for (const kind of ['Timeout', 'Interval']) {
@@ -26,7 +26,7 @@ function site(t, welcome = () => ({}), options = {}) {
     const close = socket.close.bind(socket);
     Object.assign(socket, { hello, frames: [], sent: (type) => socket.frames.filter((it) => it.type === type), close: (code) => close((socket.code = code)) });
     const answer = hello.moving ? welcome() : {};
-    return answer && { node: sockets.length, user: 'mira', resumed: Boolean(hello.producer), features: ['presence', 'signals', 'table'], ...answer };
+    return answer && { node: sockets.length, user: 'mira', resumed: Boolean(hello.producer), features, ...answer };
   }, options);
   t.after(() => client.close());
   const states = [];
@@ -200,3 +200,47 @@ for (const [stage, welcome] of [['before', null], ['after', {}]]) {
     assert.deepEqual(sockets.map((it) => it.code === undefined), [false, false, false, false]);
   });
 }
+
+for (const isOld of [true, false]) {
+  for (const cause of ['a late welcome', 'no welcome', 'a break']) {
+    test(`after ${cause}, a node ${isOld ? 'before 0.6.0 gets a new' : 'since 0.6.0 gets the same'} session`, async (t) => {
+      const node = { node: 3, resumed: true, features: isOld ? [] : ['compact'] };
+      const { client, sockets, pass, say } = site(t, () => (sockets.length === 2 ? null : node), {}, node.features);
+      collect(client.subscribe('t'));
+      await turn();
+      for (const frame of [{ type: 'producer', producer: '7' }, { ...STOPPING, withinMs: 60_000 }]) await say(0, frame);
+      client.publish('t', 1);
+      await pass(2_100);
+      await say(0, { type: 'pubbed', seq: 2, partition: 0, offset: 0, receipt: 'r1' });
+      if (cause === 'a late welcome') await say(1, { type: 'welcome', ...node });
+      else sockets[cause === 'a break' ? 0 : 1].close(1006);
+      await pass(1_500);
+      client.publish('t', 2).catch(() => {});
+
+      const { hello, sent } = sockets.at(-1);
+      assert.deepEqual([hello.session !== sockets[0].hello.session, hello.producer, hello.receipts, sent('pub').length], [isOld, '7', ['r1'], 1]);
+    });
+  }
+}
+
+test('only the first list after a move keeps the members that it lacks', async (t) => {
+  const { client, say } = site(t);
+  const room = client.presence('t');
+  collect(room);
+  await turn();
+  const present = { type: 'present', id: 1, members: [{ member: 'ada' }] };
+  for (const frame of [present, STOPPING]) await say(0, frame);
+  for (const frame of [present, { ...present, members: [] }]) await say(1, frame);
+
+  assert.deepEqual(room.members, []);
+});
+
+test('a partition that was offline at first keeps its start', async (t) => {
+  const { client, sockets, say } = site(t);
+  const subscription = client.subscribe('t');
+  collect(subscription);
+  await turn();
+  for (const frame of [subbed(1), { type: 'assigned', id: 1, partition: 0, offset: 5, token: 't5' }, STOPPING]) await say(0, frame);
+
+  assert.deepEqual([subscription.tokens, sockets[1].sent('sub')[0].from.tokens], [['t5'], ['t5']]);
+});

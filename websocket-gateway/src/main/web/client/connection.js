@@ -232,6 +232,7 @@ export class Connection {
     this.#handshake.onWelcome(frame);
     this.#welcome = frame;
     if (this.isOpen) return; // only the token is new
+    if (!this.#owner.publisher().admit(frame)) return this.moveOn(0);
     this.isOpen = true;
     this.#setState('connected');
     this.#hadWebSocket = !this.#detour;

@@ -131,6 +131,7 @@ export class Presence extends Reader {
     const before = this.#members;
     this.#members = new Map(frame.type === 'present' ? frame.members.map((it) => [it.member, it]) : before);
     if (frame.type === 'present') this.#keepUnconfirmed(this.hasMoved && !frame.more ? before : new Map());
+    this.hasMoved = false; // server-sent events report each change as a whole list
     if (frame.type === 'joined') this.#unconfirmed.delete(frame.member.member);
     if (frame.type === 'joined') this.#members.set(frame.member.member, frame.member);
     if (frame.type === 'left') this.#members.delete(frame.member);

@@ -20,7 +20,13 @@ export class Publisher {
   #producer;
   #receipts = new Map();
   #unnamed;
-  #session = Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
+  #session = newSessionId();
+  /** The node that has the session's current state. */
+  #node;
+  /** The nodes before 0.6.0 that have welcomed the session. */
+  #oldNodes = new Set();
+  /** True if an unknown node may have the session. */
+  #hasAbandonedHello = false;
 
   /** @param {import('./connection.js').Connection} connection */
   constructor(connection) {
@@ -34,6 +40,26 @@ export class Publisher {
   /** Returns the fields of "hello" that continue this session. */
   hello() {
     return { session: this.#session, producer: this.#producer, receipts: [...this.#receipts.values()] };
+  }
+
+  /** Takes note of a "hello" whose response the client no longer waits for. */
+  onHelloAbandoned() {
+    this.#hasAbandonedHello = true;
+  }
+
+  /**
+   * Returns false if the client must connect again. A node before 0.6.0 resumes a session where it saw it last, so the log would drop new
+   * records as duplicates. A new session id makes that node use the receipts. It also changes the client's member ids, so other nodes never cause one.
+   */
+  admit({ node, resumed, features }) {
+    if (features?.includes('compact')) return true; // since 0.6.0
+    const mayBeOutdated = resumed && this.#producer && node !== this.#node && (this.#hasAbandonedHello || this.#oldNodes.has(node));
+    this.#oldNodes.add(node);
+    if (!mayBeOutdated) return true;
+    this.#session = newSessionId();
+    this.#oldNodes.clear();
+    this.#hasAbandonedHello = false;
+    return false;
   }
 
   /** Queues a record. The promise's functions get the outcome. */
@@ -66,7 +92,8 @@ export class Publisher {
   }
 
   /** Sends all unacknowledged records on a new connection. */
-  resume({ resumed }) {
+  resume({ node, resumed }) {
+    this.#node = node;
     // Without a producer nothing was written.
     if (this.#unnamed || (this.#producer && !resumed)) {
       this.fail(new TailraceError('unknown', true, 'the server has forgotten what it was sent'), (pub) => pub.sent > 0);
@@ -148,6 +175,10 @@ export class Publisher {
       }
     }
   }
+}
+
+function newSessionId() {
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 function pubFrame(seq, topic, value, { key, headers, partition, encode, timestamp }) {

@@ -157,6 +157,7 @@ export class Subscription extends Reader {
         break;
       case 'assigned':
         this.#received.set(frame.partition, frame.token);
+        if (!this.#options.group && !this.#taken.has(frame.partition)) this.#taken.set(frame.partition, frame.token);
         this.emit({ type: 'assigned', partition: frame.partition, offset: frame.offset });
         break;
       case 'revoked': {

@@ -128,6 +128,17 @@ public final class ClientMoves {
         return Future.all(loads).map(done -> loads.stream().map(Future::result).toList());
     }
 
+    /**
+     * Returns false if no other node can have a lease: a controller needs the vote of this node,
+     * which no serving node reaches.
+     */
+    Future<Boolean> mayHaveHealthyPeer() {
+        List<Integer> voters = metadata.voters();
+        return voters.size() <= 2 && voters.contains(nodeId)
+                ? peerLoads().map(loads -> loads.stream().anyMatch(NodeLoad::takesClients))
+                : Future.succeededFuture(true);
+    }
+
     private void check() {
         boolean isIdle = clients.count() == 0 || peerIds().isEmpty();
         Future<Void> done;
@@ -272,11 +283,15 @@ public final class ClientMoves {
         private long closeAtMs = SteadyClock.nowMs() + FIRST_CLOSE_MS;
 
         Future<Void> sendAway(List<Client> all) {
-            boolean closes = SteadyClock.nowMs() >= closeAtMs;
-            if (closes) {
-                closeIntervalMs = Math.min(MAX_CLOSE_INTERVAL_MS, 2 * closeIntervalMs);
-                closeAtMs = SteadyClock.nowMs() + closeIntervalMs;
+            if (SteadyClock.nowMs() < closeAtMs) {
+                return sendAway(all, false);
             }
+            closeIntervalMs = Math.min(MAX_CLOSE_INTERVAL_MS, 2 * closeIntervalMs);
+            closeAtMs = SteadyClock.nowMs() + closeIntervalMs;
+            return mayHaveHealthyPeer().compose(closes -> sendAway(all, closes));
+        }
+
+        private Future<Void> sendAway(List<Client> all, boolean closes) {
             List<Client> due = all.stream()
                     .filter(it -> closes || it.canMove() && !seen.contains(it))
                     .toList();

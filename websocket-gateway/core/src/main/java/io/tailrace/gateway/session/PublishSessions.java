@@ -71,10 +71,12 @@ public final class PublishSessions {
      * @param owner the client's user; other users cannot resume the session
      * @param isEndUser false if many people may share that user
      * @param named the session, with a secret id that the client chose at random
+     * @param isVerified false if the named producer may be another client's. It is then never adopted, but still shows
+     *     whether this node's state of the session is outdated
      * @return empty if the node has reached its limit of sessions
      */
     public synchronized Optional<Entered> enter(
-            String owner, boolean isEndUser, ClientFrame.Session named, long nowMs) {
+            String owner, boolean isEndUser, ClientFrame.Session named, boolean isVerified, long nowMs) {
         sweep(nowMs);
         String key = owner + '\n' + named.id();
         Kept known = sessions.get(key);
@@ -85,7 +87,7 @@ public final class PublishSessions {
             known.usedMs = nowMs;
             return Optional.of(new Entered(known.session, true));
         }
-        boolean begunElsewhere = named.producerId() >= 0 && named.receipts().size() <= PublishSession.MAX_LANES;
+        boolean begunElsewhere = isVerified && named.producerId() >= 0 && named.receipts().size() <= PublishSession.MAX_LANES;
         int laneCount = begunElsewhere ? named.receipts().size() : 0;
         if (sessions.size() >= MAX_SESSIONS || restoredLanes + laneCount > MAX_RESTORED_LANES) {
             return Optional.empty();

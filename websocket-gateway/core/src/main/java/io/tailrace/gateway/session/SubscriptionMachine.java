@@ -123,6 +123,11 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         return places.size();
     }
 
+    /** Returns true while one of the subscription's own reads is running. */
+    public boolean isReading() {
+        return reading > 0;
+    }
+
     public Credit credit() {
         return credit;
     }
@@ -285,10 +290,11 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         place.failures = 0;
         place.moveTo(position);
         phase(place, Phase.WAITING);
-        answered(first);
-        if (place.late) {
+        if (opened) {
+            // The confirmation lacked this partition, so the client would resume it from its beginning.
             decide(new SubscriptionEffect.TellAdded<>(place.partition, position));
         }
+        answered(first);
         if (place.start instanceof StartPoint.AfterReplacement replaced) {
             gap(place, replaced.lost().offset(), position.offset(), GapReason.REPLACED);
         }

@@ -174,9 +174,16 @@ public final class SubscriptionHost implements TailMember, Delivery {
     private void leaveTail(int partition) {
         if (membership != null) {
             membership.leave(partition);
-            if (membership.isIdle() && !view.filter().restrictsKey()) {
-                unregister();
-            }
+        }
+    }
+
+    /**
+     * A view without keys makes the node fetch whole partitions, so a stalled subscriber gives it up. One that is catching
+     * up keeps it: a new registration would be newer than the running shared read, and so miss that one too.
+     */
+    private void unregisterIfStalled() {
+        if (membership != null && membership.isIdle() && !machine.isReading() && !view.filter().restrictsKey()) {
+            unregister();
         }
     }
 
@@ -384,6 +391,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
             }
         }
         running = false;
+        unregisterIfStalled();
         charge();
     }
 

@@ -180,6 +180,27 @@ final class KeyedReadsModelTest {
     }
 
     @Test
+    void recordsStopFlowingWhenASubscriberMissesASharedReadAndStalls() {
+        open(1);
+        cluster.locatesBesideLink = true;
+        subscribe("other", REMOTE, LATEST);
+        cluster.sim.settle(0);
+        for (int turns = 0; turns < 20; turns++) {
+            subscribe("*", REMOTE, LATEST);
+            subscribers.getLast().isFull = true;
+            cluster.sim.run(turns);
+            cluster.partitions.getFirst().append(List.of("other"), 0, Compression.NONE, false);
+            appendToAllKeys(3);
+
+            long before = cluster.receivedBytes;
+            appendToAllKeys(2);
+            assertThat(cluster.receivedBytes - before).as("less than one record").isLessThan(500);
+            subscribers.removeLast().disconnect();
+        }
+        finish();
+    }
+
+    @Test
     void aCrowdSharesItsLookUpsAndKeepsNoPositionsEvenWithoutLeaders() {
         open(48);
         IntStream.range(0, 100).forEach(key -> subscribe("k" + key, REMOTE, LATEST));

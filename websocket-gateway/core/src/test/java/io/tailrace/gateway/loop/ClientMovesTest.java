@@ -42,6 +42,7 @@ final class ClientMovesTest {
         private final ClientMoves moves;
         private volatile boolean hasLease = true;
         private volatile boolean isLossShared;
+        private volatile List<Integer> voters = List.of(1, 2, 3);
 
         Node(int id) {
             image = ImageBuilder.apply(
@@ -63,6 +64,11 @@ final class ClientMovesTest {
 
         @Override
         public void onChange(Consumer<ClusterImage> listener) {}
+
+        @Override
+        public List<Integer> voters() {
+            return voters;
+        }
 
         @Override
         public Lease lease() {
@@ -168,6 +174,20 @@ final class ClientMovesTest {
         assertThat(node.moves.wantsClients()).isTrue();
         node.isLossShared = false;
         assertThat(events.take()).isEqualTo("isolated");
+    }
+
+    @Test
+    void theSurvivorOfTwoVotersKnowsThatNoNodeIsHealthier() {
+        Node node = new Node(1);
+        node.hasLease = false;
+        new Node(2).moves.evacuate(0).await();
+        assertThat(node.moves.mayHaveHealthyPeer().await()).as("one of three voters").isTrue();
+
+        node.voters = List.of(1, 2);
+        assertThat(node.moves.mayHaveHealthyPeer().await()).isFalse();
+
+        node.voters = List.of(2);
+        assertThat(node.moves.mayHaveHealthyPeer().await()).as("an observer").isTrue();
     }
 
     @Test

@@ -19,14 +19,14 @@ final class PublishSessionsTest {
     @Test
     void oneEndUserCannotTakeAllSessions() {
         long entered = IntStream.range(0, 20_000)
-                .filter(i -> sessions.enter("ann", true, new ClientFrame.Session(ID + i, -1, "", List.of()), 0)
+                .filter(i -> sessions.enter("ann", true, new ClientFrame.Session(ID + i, -1, "", List.of()), true, 0)
                         .isPresent())
                 .count();
         ClientFrame.Session next = new ClientFrame.Session(ID, -1, "", List.of());
 
         assertThat(entered).isEqualTo(1_000);
-        assertThat(sessions.enter("bob", true, next, 0)).isPresent();
-        assertThat(sessions.enter("ann", true, next, PublishSessions.KEPT_MS + 1))
+        assertThat(sessions.enter("bob", true, next, true, 0)).isPresent();
+        assertThat(sessions.enter("ann", true, next, true, PublishSessions.KEPT_MS + 1))
                 .isPresent();
     }
 
@@ -59,9 +59,19 @@ final class PublishSessionsTest {
         assertThat(returnWith(3)).isNotSameAs(first);
     }
 
+    /** A node before 0.6.0 signs no producer id. The client's unanswered records may be in the log under that id. */
+    @Test
+    void doesNotResumeASessionThatHasContinuedWithAnUnverifiedProducer() {
+        enter("me", 0);
+        ClientFrame.Session named = new ClientFrame.Session(ID, 4711, "4711", List.of(RECEIPT));
+
+        assertThat(sessions.enter("me", false, named, false, 0).orElseThrow().resumed()).isFalse();
+        assertThat(sessions.enter("me", false, named, false, 0).orElseThrow().resumed()).as("after a lost welcome").isFalse();
+    }
+
     private PublishSession returnWith(int sequence) {
         List<PublishReceipt> receipts = List.of(new PublishReceipt(RECEIPT.topicId(), 2, sequence));
-        return sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", receipts), 0)
+        return sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", receipts), true, 0)
                 .orElseThrow()
                 .session();
     }
@@ -83,7 +93,7 @@ final class PublishSessionsTest {
 
     @Test
     void trustsASessionThatWasAtAnotherNodeBefore() {
-        assertThat(sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", List.of(RECEIPT)), 0)
+        assertThat(sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", List.of(RECEIPT)), true, 0)
                         .orElseThrow()
                         .resumed())
                 .isTrue();
@@ -93,14 +103,14 @@ final class PublishSessionsTest {
     void takesNoMoreOfSuchWordsThanItHasRoomFor() {
         List<PublishReceipt> many = java.util.Collections.nCopies(PublishSession.MAX_LANES, RECEIPT);
         for (int i = 0; i < 50; i++) {
-            assertThat(sessions.enter("me" + i, false, new ClientFrame.Session(ID, 4711, "", many), 0))
+            assertThat(sessions.enter("me" + i, false, new ClientFrame.Session(ID, 4711, "", many), true, 0))
                     .isPresent();
         }
-        assertThat(sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", many), 0))
+        assertThat(sessions.enter("me", false, new ClientFrame.Session(ID, 4711, "", many), true, 0))
                 .isEmpty();
         enter("sweep", PublishSessions.KEPT_MS + 1);
         assertThat(sessions.enter(
-                        "me", false, new ClientFrame.Session(ID, 4711, "", many), PublishSessions.KEPT_MS + 2))
+                        "me", false, new ClientFrame.Session(ID, 4711, "", many), true, PublishSessions.KEPT_MS + 2))
                 .isPresent();
     }
 
@@ -114,7 +124,7 @@ final class PublishSessionsTest {
     }
 
     private PublishSessions.Entered enter(String owner, long nowMs) {
-        return sessions.enter(owner, false, new ClientFrame.Session(ID, -1, "", List.of()), nowMs)
+        return sessions.enter(owner, false, new ClientFrame.Session(ID, -1, "", List.of()), true, nowMs)
                 .orElseThrow();
     }
 

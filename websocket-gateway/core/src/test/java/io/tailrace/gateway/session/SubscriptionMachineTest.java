@@ -267,6 +267,17 @@ final class SubscriptionMachineTest {
     }
 
     @Test
+    void reportsTheStartOfAPartitionThatTheOpeningLacked() {
+        SubscriptionMachine<String> machine = machine(0, 0);
+        machine.step(new Opened<>(Map.of(0, new StartPoint.Latest())), NOW);
+        machine.step(new NotLocated<>(0, new ReadOutcome.Unavailable<>()), NOW);
+        machine.step(new RetryDue<>(0), NOW);
+
+        assertThat(machine.step(new Located<>(0, Position.at(9)), NOW))
+                .containsExactly(new TellAdded<>(0, Position.at(9)));
+    }
+
+    @Test
     void leavesHalfOfTheCreditToTheOtherPartition() {
         SubscriptionMachine<String> machine = machine(10, 1000);
         machine.step(new Opened<>(Map.of(0, EARLIEST, 1, EARLIEST)), NOW);

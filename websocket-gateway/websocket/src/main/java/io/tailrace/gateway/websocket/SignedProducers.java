@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.session.ClientFrame;
 import java.security.MessageDigest;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -28,16 +27,15 @@ final class SignedProducers {
         return signature(producerId, visitor).orElse("") + producerId;
     }
 
-    /** Returns the session as the client has named it, but without a producer that was not given to this client. */
-    static ClientFrame.Session verify(ClientFrame.Session named, Visitor visitor) {
-        boolean isOwn = named.producerId() < 0
+    /** Returns false if the session names a producer without the proof that it was given to this client. */
+    static boolean verify(ClientFrame.Session named, Visitor visitor) {
+        return named.producerId() < 0
                 || signature(named.producerId(), visitor)
                         .filter(it -> it.isEmpty()
                                 || MessageDigest.isEqual(
                                         (it + named.producerId()).getBytes(UTF_8),
                                         named.producerText().getBytes(UTF_8)))
                         .isPresent();
-        return isOwn ? named : new ClientFrame.Session(named.id(), -1, "", List.of());
     }
 
     /** Returns an empty text if the client needs no signature, and nothing if its token's issuer has no password any more. */

@@ -445,6 +445,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
                 .enter(
                         visitor.identity(),
                         !visitor.endUser().isEmpty(),
+                        it,
                         SignedProducers.verify(it, visitor),
                         SteadyClock.nowMs()));
         answer(new ServerFrame.Welcome(
