@@ -88,7 +88,10 @@ final class RolloutIT {
     }
 
     private void print(int node, String pattern) throws IOException {
-        nodes.printed(node).stream().filter(it -> it.matches(pattern)).limit(100).forEach(System.out::println);
+        nodes.printed(node).stream()
+                .filter(it -> it.matches(pattern))
+                .limit(100)
+                .forEach(System.out::println);
     }
 
     @Test
@@ -130,8 +133,7 @@ final class RolloutIT {
     }
 
     private void startCluster() throws Exception {
-        List<String> command =
-                EARLIER.isEmpty() ? NodeJvm.tailrace(JVM_FLAGS) : EarlierRelease.command(EARLIER, dir);
+        List<String> command = EARLIER.isEmpty() ? NodeJvm.tailrace(JVM_FLAGS) : EarlierRelease.command(EARLIER, dir);
         for (int node = 1; node <= 3; node++) {
             start(node, command);
         }
@@ -175,11 +177,7 @@ final class RolloutIT {
         }
         if (!IS_FULL && EARLIER.isEmpty()) {
             // No timeout may expire on a busy machine.
-            settings.putAll(Map.of(
-                    "broker.heartbeat.interval.ms",
-                    "20000",
-                    "broker.session.timeout.ms",
-                    "120000"));
+            settings.putAll(Map.of("broker.heartbeat.interval.ms", "20000", "broker.session.timeout.ms", "120000"));
         }
         nodes.start(
                 node,

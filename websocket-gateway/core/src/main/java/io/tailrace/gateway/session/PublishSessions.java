@@ -87,7 +87,8 @@ public final class PublishSessions {
             known.usedMs = nowMs;
             return Optional.of(new Entered(known.session, true));
         }
-        boolean begunElsewhere = isVerified && named.producerId() >= 0 && named.receipts().size() <= PublishSession.MAX_LANES;
+        boolean begunElsewhere =
+                isVerified && named.producerId() >= 0 && named.receipts().size() <= PublishSession.MAX_LANES;
         int laneCount = begunElsewhere ? named.receipts().size() : 0;
         if (sessions.size() >= MAX_SESSIONS || restoredLanes + laneCount > MAX_RESTORED_LANES) {
             return Optional.empty();

@@ -182,7 +182,10 @@ public final class SubscriptionHost implements TailMember, Delivery {
      * up keeps it: a new registration would be newer than the running shared read, and so miss that one too.
      */
     private void unregisterIfStalled() {
-        if (membership != null && membership.isIdle() && !machine.isReading() && !view.filter().restrictsKey()) {
+        if (membership != null
+                && membership.isIdle()
+                && !machine.isReading()
+                && !view.filter().restrictsKey()) {
             unregister();
         }
     }

@@ -194,7 +194,9 @@ final class KeyedReadsModelTest {
 
             long before = cluster.receivedBytes;
             appendToAllKeys(2);
-            assertThat(cluster.receivedBytes - before).as("less than one record").isLessThan(500);
+            assertThat(cluster.receivedBytes - before)
+                    .as("less than one record")
+                    .isLessThan(500);
             subscribers.removeLast().disconnect();
         }
         finish();
@@ -212,7 +214,8 @@ final class KeyedReadsModelTest {
         cluster.sim.settle(3);
 
         assertThat(subscribers).allSatisfy(it -> assertThat(it.states.values()).containsOnly(PartitionState.OFFLINE));
-        assertThat(cluster.memory.stateBytes()).isEqualTo(100 * GatewayMemory.subscriptionBytes(1));
+        int keyBytes = IntStream.range(0, 100).map(key -> ("k" + key).length()).sum();
+        assertThat(cluster.memory.stateBytes()).isEqualTo(100 * GatewayMemory.subscriptionBytes(1) + keyBytes);
         cluster.partitions.forEach(log -> log.setOffline(false));
         cluster.sim.settle(3);
         finish();

@@ -181,7 +181,9 @@ final class ClientMovesTest {
         Node node = new Node(1);
         node.hasLease = false;
         new Node(2).moves.evacuate(0).await();
-        assertThat(node.moves.mayHaveHealthyPeer().await()).as("one of three voters").isTrue();
+        assertThat(node.moves.mayHaveHealthyPeer().await())
+                .as("one of three voters")
+                .isTrue();
 
         node.voters = List.of(1, 2);
         assertThat(node.moves.mayHaveHealthyPeer().await()).isFalse();

@@ -65,8 +65,11 @@ final class PublishSessionsTest {
         enter("me", 0);
         ClientFrame.Session named = new ClientFrame.Session(ID, 4711, "4711", List.of(RECEIPT));
 
-        assertThat(sessions.enter("me", false, named, false, 0).orElseThrow().resumed()).isFalse();
-        assertThat(sessions.enter("me", false, named, false, 0).orElseThrow().resumed()).as("after a lost welcome").isFalse();
+        assertThat(sessions.enter("me", false, named, false, 0).orElseThrow().resumed())
+                .isFalse();
+        assertThat(sessions.enter("me", false, named, false, 0).orElseThrow().resumed())
+                .as("after a lost welcome")
+                .isFalse();
     }
 
     private PublishSession returnWith(int sequence) {
