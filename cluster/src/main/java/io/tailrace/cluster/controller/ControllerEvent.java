@@ -27,7 +27,7 @@ public sealed interface ControllerEvent {
 
     /**
      * Reports the current voters of the metadata quorum. The host sends this before it submits a node's request to shut
-     * down, so that the controller can tell whether the quorum needs that node.
+     * down, so that the controller can tell whether the quorum needs that node. It also precedes each tick.
      */
     record VotersKnown(Set<Integer> voters) implements ControllerEvent {}
 

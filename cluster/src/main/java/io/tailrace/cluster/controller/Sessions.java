@@ -60,7 +60,8 @@ public final class Sessions {
     /** The time at which a majority of the voters last reported each node as missing. */
     private final Map<Integer, Long> missedMs = new HashMap<>();
 
-    private long checkedMs;
+    private Set<Integer> voters = Set.of();
+private long checkedMs;
 
     Sessions(Liveness liveness) {
         this.liveness = liveness;
@@ -143,7 +144,11 @@ public final class Sessions {
         return liveness.sessionTimeoutMs() + pausesMs.getOrDefault(node, 0L);
     }
 
-    void pauses(Map<Integer, Long> longestMs) {
+    void voters(Set<Integer> nodes) {
+voters = nodes;
+}
+
+void pauses(Map<Integer, Long> longestMs) {
         pausesMs = longestMs;
     }
 
@@ -227,8 +232,11 @@ public final class Sessions {
             sessions.replaceAll(
                     (id, it) -> new Session(nowMs, nowMs + timeoutMs(id), it.imageVersion(), it.leavingVersion()));
         }
-        return sessions.entrySet().stream()
-                .filter(it -> it.getValue().deadlineMs() <= nowMs)
+        // If most voters are overdue, this node is probably cut off. They get another session in which to replace it.
+long overdue = voters.stream().filter(it -> awayMs(it, nowMs) > liveness.sessionTimeoutMs() / 2).count();
+long graceMs = overdue > voters.size() / 2 ? liveness.sessionTimeoutMs() : 0;
+return sessions.entrySet().stream()
+                .filter(it -> it.getValue().deadlineMs() <= nowMs).filter(it -> it.getValue().deadlineMs() + graceMs <= nowMs || isMissed(it.getKey(), nowMs) || ended.contains(it.getKey()))
                 .map(Map.Entry::getKey)
                 .sorted()
                 .toList();

@@ -53,6 +53,7 @@ public record Ping(
      * @param version {@link #VERSION}, or 0 before 0.6.0
      * @param stalled the nodes whose disks do not respond in time
      * @param waiting the nodes that are missing a response from the sender
+     * @param lacksController true if the controller of this term has answered no heartbeat of the responder for a session
      */
     public record Reply(
             long term,
@@ -62,7 +63,7 @@ public record Ping(
             long diskMs,
             int version,
             List<Integer> stalled,
-            List<Integer> waiting) {
+            List<Integer> waiting, boolean lacksController) {
 
         public Reply {
             voters = List.copyOf(voters);
@@ -73,7 +74,7 @@ public record Ping(
 
         /** Creates a response as nodes before 0.6.0 send it. */
         public Reply(long term, List<Integer> voters, long leaseMs, Map<Integer, Long> missing, long diskMs) {
-            this(term, voters, leaseMs, missing, diskMs, 0, List.of(), List.of());
+            this(term, voters, leaseMs, missing, diskMs, 0, List.of(), List.of(), false);
         }
     }
 }

@@ -475,17 +475,16 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
 
     /** Returns the broker epochs of the replicas that may be in the ISR. A demoted node may only if it is needed. */
     private Map<Integer, Long> eligibleEpochs(PartitionImage partition, int minInSync) {
-        Map<Integer, Long> active = brokerEpochs.computeIfAbsent(partition.replicas(), this::brokerEpochs);
+        Map<Integer, Long> eligible = brokerEpochs.computeIfAbsent(partition.replicas(), this::brokerEpochs);
         for (int node : partition.replicas()) {
             if (!partition.isr().contains(node)
                     && Demotion.of(node, image).isPresent()
                     && Demotion.canSpare(partition, node, minInSync)) {
-                Map<Integer, Long> others = new HashMap<>(active);
-                others.remove(node);
-                return others;
-            }
-        }
-        return active;
+                eligible = new HashMap<>(eligible); // the cached map is shared
+eligible.remove(node);
+}
+}
+return eligible;
     }
 
     private Map<Integer, Long> brokerEpochs(List<Integer> replicas) {

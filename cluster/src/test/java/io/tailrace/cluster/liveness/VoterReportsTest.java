@@ -40,7 +40,7 @@ class VoterReportsTest {
         ControllerHarness cluster = ControllerHarness.leadingThree().withNodes("a", "a", "a", "a", "a");
         cluster.place(1, 4, 5);
 
-        reports.add(1, 100, new Ping.Reply(7, VOTERS, 900, Map.of(), 0, Ping.VERSION, List.of(4, 6), List.of()));
+        reports.add(1, 100, new Ping.Reply(7, VOTERS, 900, Map.of(), 0, Ping.VERSION, List.of(4, 6), List.of(), false));
 
         assertThat(reports.sharesStall(5, cluster.published(), VOTERS, 200)).isTrue();
         assertThat(reports.sharesStall(4, cluster.published(), VOTERS, 200)).isFalse();

@@ -54,6 +54,8 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         CLOCK_STEPS,
         /** The control run for {@link #CLOCK_STEPS}: the same events, but the nodes see no step. */
         UNSEEN_CLOCK_STEPS,
+        /** The event bus of a node loses all other nodes. Its pings, its metadata log and its replication work. */
+        CUT_OFF_BUS,
         /** The disks of all nodes stop for the same seconds. */
         SHARED_STALL,
         /** An election of the controller takes seconds, and so do its commits. */

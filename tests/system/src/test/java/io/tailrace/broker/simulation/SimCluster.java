@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.tailrace.broker.simulation.platform.Network;
 import io.tailrace.broker.simulation.platform.Scheduler;
 import io.tailrace.broker.simulation.platform.SimStore;
@@ -34,6 +36,9 @@ final class SimCluster {
     final DiskDamage diskDamage;
     final StoreFaults storeFaults;
     final Oracle oracle = new Oracle(this);
+
+    /** The nodes whose event bus carries only pings, which have their own connections in a real cluster. */
+    final Set<Integer> cutBuses = new HashSet<>();
 
     private final Path metadataRoot;
     private final NavigableMap<Integer, Host> hosts = new TreeMap<>();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
+import java.util.Set;
 import io.tailrace.broker.controller.ControllerCall.Answer;
 import io.tailrace.broker.controller.ControllerCall.Ask;
 import io.tailrace.broker.controller.ControllerCall.AskQuorum;
@@ -302,7 +303,8 @@ public final class ControllerVerticle extends VerticleBase {
         if (controls && watchId == null) {
             long tickMs = Math.min(TICK_MS, Math.max(1, config.liveness().sessionTimeoutMs() / TICKS_IN_SESSION));
             watchId = Metronome.setPeriodic(vertx, tickMs, () -> {
-                take(new Ticked());
+                take(new VotersKnown(Set.copyOf(log.voterIds())));
+take(new Ticked());
                 voteKeeper.tick(vertx, images.image());
                 if (isOnlyDemotedVoter()) {
                     resign(new Resign("it is demoted"));

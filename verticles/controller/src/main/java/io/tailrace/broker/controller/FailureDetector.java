@@ -95,6 +95,11 @@ public final class FailureDetector implements Lease {
     private volatile @Nullable Long timerId;
 
     private boolean isStopped;
+
+/** The running time of the last accepted heartbeat, or of the last round without a controller or in a new term. */
+private long answeredMs;
+
+private long checkedTerm = -1;
     private Map<Integer, Long> pausesMs = Map.of();
     private List<Integer> voters = List.of();
     private volatile List<Integer> unreachable = List.of();
@@ -326,7 +331,8 @@ public final class FailureDetector implements Lease {
     }
 
     private void renew(LeaseHolder.Accepted accepted) {
-        boolean wasHeld = isGranted();
+        answeredMs = clock.at(SteadyClock.nowMs());
+boolean wasHeld = isGranted();
         boolean isNewTerm = accepted.term() != holder.heartbeat().term();
         holder.accepted(accepted);
         expiresMs = holder.expiresMs(voters);
@@ -346,7 +352,8 @@ public final class FailureDetector implements Lease {
 
     private Ping.Reply answer(Ping ping) {
         long runningMs = clock.at(SteadyClock.nowMs());
-        List<Integer> known = voters.isEmpty() ? log.voterIds() : voters;
+        long term = log.term();
+List<Integer> known = voters.isEmpty() ? log.voterIds() : voters;
         // Only voters get regular pings. Another node would take the gaps between them for pauses.
         long leaseMs = known.contains(nodeId) ? grants.grant(ping, runningMs) : 0;
         schedule.heard(ping, runningMs);
@@ -355,15 +362,14 @@ public final class FailureDetector implements Lease {
         } else {
             withdrawnEpochs.remove(ping.nodeId());
         }
-        return new Ping.Reply(
-                log.term(),
+        return new Ping.Reply(term,
                 known,
                 leaseMs,
                 grants.missing(runningMs),
                 latency.currentMs(runningMs),
                 Ping.VERSION,
                 grants.reporting(it -> it.diskMs() >= DiskLatency.HEALTHY_MS, runningMs),
-                grants.reporting(it -> it.overdue().contains(ping.nodeId()), runningMs));
+                grants.reporting(it -> it.overdue().contains(ping.nodeId()), runningMs), term == checkedTerm && runningMs - answeredMs > sessionMs);
     }
 
     private void tick() {
@@ -375,6 +381,7 @@ public final class FailureDetector implements Lease {
             schedule.doubt(node);
         }
         checkPauses(runningMs);
+checkController(nowMs, runningMs);
         checkDisks(nowMs, runningMs);
         checkLease();
         pingRound();
@@ -387,7 +394,19 @@ public final class FailureDetector implements Lease {
         }
     }
 
-    private void checkPauses(long runningMs) {
+    /** Replaces a controller that answers pings but no heartbeats: its event bus is cut, or its event loop hangs. */
+private void checkController(long nowMs, long runningMs) {
+int controllerId = images.image().controllerId();
+long term = log.term();
+if (controllerId < 0 || term != checkedTerm) {
+checkedTerm = term;
+answeredMs = runningMs;
+} else if (runningMs - answeredMs > sessionMs && controllerId != nodeId && !isWithdrawn && reports.lackController(voters, term, nowMs)) {
+log.replaceLeader(controllerId);
+}
+}
+
+private void checkPauses(long runningMs) {
         Map<Integer, Long> known = pausesMs;
         Map<Integer, Long> learned = grants.pausesMs(runningMs);
         if (!learned.equals(known)) {
