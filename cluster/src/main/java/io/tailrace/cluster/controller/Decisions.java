@@ -176,7 +176,7 @@ final class Decisions {
 
     void voters(Set<Integer> nodes) {
         stopping.voters(nodes);
-sessions.voters(nodes);
+        sessions.voters(nodes);
     }
 
     /** Makes the periodic decisions, such as fencing silent nodes and moving replicas. */

@@ -61,7 +61,7 @@ public final class Sessions {
     private final Map<Integer, Long> missedMs = new HashMap<>();
 
     private Set<Integer> voters = Set.of();
-private long checkedMs;
+    private long checkedMs;
 
     Sessions(Liveness liveness) {
         this.liveness = liveness;
@@ -145,10 +145,10 @@ private long checkedMs;
     }
 
     void voters(Set<Integer> nodes) {
-voters = nodes;
-}
+        voters = nodes;
+    }
 
-void pauses(Map<Integer, Long> longestMs) {
+    void pauses(Map<Integer, Long> longestMs) {
         pausesMs = longestMs;
     }
 
@@ -233,10 +233,15 @@ void pauses(Map<Integer, Long> longestMs) {
                     (id, it) -> new Session(nowMs, nowMs + timeoutMs(id), it.imageVersion(), it.leavingVersion()));
         }
         // If most voters are overdue, this node is probably cut off. They get another session in which to replace it.
-long overdue = voters.stream().filter(it -> awayMs(it, nowMs) > liveness.sessionTimeoutMs() / 2).count();
-long graceMs = overdue > voters.size() / 2 ? liveness.sessionTimeoutMs() : 0;
-return sessions.entrySet().stream()
-                .filter(it -> it.getValue().deadlineMs() <= nowMs).filter(it -> it.getValue().deadlineMs() + graceMs <= nowMs || isMissed(it.getKey(), nowMs) || ended.contains(it.getKey()))
+        long overdue = voters.stream()
+                .filter(it -> awayMs(it, nowMs) > liveness.sessionTimeoutMs() / 2)
+                .count();
+        long graceMs = overdue > voters.size() / 2 ? liveness.sessionTimeoutMs() : 0;
+        return sessions.entrySet().stream()
+                .filter(it -> it.getValue().deadlineMs() <= nowMs)
+                .filter(it -> it.getValue().deadlineMs() + graceMs <= nowMs
+                        || isMissed(it.getKey(), nowMs)
+                        || ended.contains(it.getKey()))
                 .map(Map.Entry::getKey)
                 .sorted()
                 .toList();

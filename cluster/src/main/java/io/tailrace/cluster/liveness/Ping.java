@@ -63,7 +63,8 @@ public record Ping(
             long diskMs,
             int version,
             List<Integer> stalled,
-            List<Integer> waiting, boolean lacksController) {
+            List<Integer> waiting,
+            boolean lacksController) {
 
         public Reply {
             voters = List.copyOf(voters);

@@ -47,11 +47,15 @@ public final class VoterReports {
     }
 
     /** Returns true if most voters get no response from the controller of this term, and not because of their own disks. */
-public boolean lackController(List<Integer> voters, long term, long nowMs) {
-return current(voters, nowMs).map(Report::reply).filter(it -> it.lacksController() && it.term() == term && it.diskMs() < DiskLatency.HEALTHY_MS).count() > voters.size() / 2;
-}
+    public boolean lackController(List<Integer> voters, long term, long nowMs) {
+        return current(voters, nowMs)
+                        .map(Report::reply)
+                        .filter(it -> it.lacksController() && it.term() == term && it.diskMs() < DiskLatency.HEALTHY_MS)
+                        .count()
+                > voters.size() / 2;
+    }
 
-/** Returns true if the disks of a majority of the voters respond within {@code maxDiskMs}. */
+    /** Returns true if the disks of a majority of the voters respond within {@code maxDiskMs}. */
     public boolean hasHealthyMajority(List<Integer> voters, long maxDiskMs, long nowMs) {
         return current(voters, nowMs)
                         .filter(it -> it.reply.diskMs() < maxDiskMs)

@@ -481,10 +481,10 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                     && Demotion.of(node, image).isPresent()
                     && Demotion.canSpare(partition, node, minInSync)) {
                 eligible = new HashMap<>(eligible); // the cached map is shared
-eligible.remove(node);
-}
-}
-return eligible;
+                eligible.remove(node);
+            }
+        }
+        return eligible;
     }
 
     private Map<Integer, Long> brokerEpochs(List<Integer> replicas) {

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.replication;
 
-import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
-import io.tailrace.cluster.metadata.ConfigTarget;
-import io.tailrace.cluster.metadata.ImageBuilder;
-import io.tailrace.cluster.metadata.Demotion;
-import io.tailrace.cluster.controller.ControllerHarness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.access.AccessImage;
+import io.tailrace.cluster.controller.ControllerHarness;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.Demotion;
+import io.tailrace.cluster.metadata.ImageBuilder;
+import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.RoleEffect.Close;
@@ -83,22 +83,28 @@ class ReplicaRolesTest {
     }
 
     @Test
-void letsNoneOfSeveralDemotedNodesJoinAnIsrThatCanSpareThem() {
-ControllerHarness cluster = ControllerHarness.leadingThree().withNodes("a", "a", "a", "a");
-Uuid id = cluster.place(1, 1, 2, 3, 4, 5);
-cluster.alter(SELF, cluster.inSync(ALL.toArray(Integer[]::new)));
-Map<String, String> demoted = Map.of(Demotion.KEY, Demotion.SLOW_DISK.value());
-roles = new ReplicaRoles(SELF, cluster.broker(SELF).incarnationId(), new Logs(), any -> true, (any, topic) -> 2);
-ClusterImage image = ImageBuilder.apply(cluster.published(), List.of(
-new ConfigChanged(ConfigTarget.broker(4), demoted, List.of()), new ConfigChanged(ConfigTarget.broker(5), demoted, List.of())));
+    void letsNoneOfSeveralDemotedNodesJoinAnIsrThatCanSpareThem() {
+        ControllerHarness cluster = ControllerHarness.leadingThree().withNodes("a", "a", "a", "a");
+        Uuid id = cluster.place(1, 1, 2, 3, 4, 5);
+        cluster.alter(SELF, cluster.inSync(ALL.toArray(Integer[]::new)));
+        Map<String, String> demoted = Map.of(Demotion.KEY, Demotion.SLOW_DISK.value());
+        roles = new ReplicaRoles(
+                SELF, cluster.broker(SELF).incarnationId(), new Logs(), any -> true, (any, topic) -> 2);
+        ClusterImage image = ImageBuilder.apply(
+                cluster.published(),
+                List.of(
+                        new ConfigChanged(ConfigTarget.broker(4), demoted, List.of()),
+                        new ConfigChanged(ConfigTarget.broker(5), demoted, List.of())));
 
-List<RoleEffect> effects = new ArrayList<>(step(new ImageChanged(image)));
-effects.addAll(step(new Wanted(new TopicIdPartition(id, NAME), true)));
+        List<RoleEffect> effects = new ArrayList<>(step(new ImageChanged(image)));
+        effects.addAll(step(new Wanted(new TopicIdPartition(id, NAME), true)));
 
-assertThat(effects.getLast()).isInstanceOfSatisfying(Lead.class, it -> assertThat(it.replicas().brokerEpochs()).containsOnlyKeys(ALL));
-}
+        assertThat(effects.getLast()).isInstanceOfSatisfying(Lead.class, it -> assertThat(
+                        it.replicas().brokerEpochs())
+                .containsOnlyKeys(ALL));
+    }
 
-// ---- opening
+    // ---- opening
 
     @Test
     void opensAFollowersLogAtOnce() {

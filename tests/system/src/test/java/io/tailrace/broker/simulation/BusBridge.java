@@ -69,9 +69,10 @@ final class BusBridge {
     }
 
     private void forward(int nodeId, Message<Object> message) {
-if ((cluster.cutBuses.contains(nodeId) || cluster.cutBuses.contains(process.host())) && !message.address().equals(Addresses.ping(nodeId))) {
-return;
-}
+        if ((cluster.cutBuses.contains(nodeId) || cluster.cutBuses.contains(process.host()))
+                && !message.address().equals(Addresses.ping(nodeId))) {
+            return;
+        }
         SimNode to = cluster.host(nodeId).map(Host::node).orElse(null);
         if (to == null || (!to.process().isAlive() && cluster.network.reaches(process.host(), nodeId))) {
             message.reply(new ReplyException(ReplyFailure.NO_HANDLERS, "no handlers for " + message.address()));

@@ -138,10 +138,10 @@ final class Outage {
                                 Plan.DISK_BYTES_PER_SECOND, cluster.plan.pace().diskLatencyNanos());
             }
             case CUT_OFF_BUS -> {
-cluster.cutBuses.add(victim.id());
-yield cluster.cutBuses::clear;
-}
-case CUT_OFF_NODE -> cut(victim, others(victim), true, true);
+                cluster.cutBuses.add(victim.id());
+                yield cluster.cutBuses::clear;
+            }
+            case CUT_OFF_NODE -> cut(victim, others(victim), true, true);
             case PARTIAL_PARTITION -> cut(victim, List.of(anyOther(victim)), true, true);
             case ONE_WAY_PARTITION -> {
                 boolean cutsSending = random.nextBoolean();

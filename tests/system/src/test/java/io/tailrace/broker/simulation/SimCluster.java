@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.tailrace.broker.simulation.platform.Network;
 import io.tailrace.broker.simulation.platform.Scheduler;
 import io.tailrace.broker.simulation.platform.SimStore;
@@ -13,10 +11,12 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.IntStream;

@@ -91,15 +91,15 @@ class SimulationTest {
     }
 
     @Tag("cluster")
-@ParameterizedTest(name = "seed {0}")
-@ValueSource(longs = {2, 4})
-void replacesAControllerThatOnlyAnswersPings(long seed) {
-Report report = SIMULATOR.run(new Scenario(Scenario.Kind.CUT_OFF_BUS, seed, 25_000, Mistake.NONE), directory);
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {2, 4})
+    void replacesAControllerThatOnlyAnswersPings(long seed) {
+        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.CUT_OFF_BUS, seed, 25_000, Mistake.NONE), directory);
 
-assertThat(report.violations()).as(() -> describe(report)).isEmpty();
-}
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+    }
 
-static Stream<Scenario> hiccups() {
+    static Stream<Scenario> hiccups() {
         return LongStream.rangeClosed(1, Long.getLong("tailrace.seeds", 2))
                 .boxed()
                 .flatMap(seed -> Scenario.HICCUPS.stream().map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));

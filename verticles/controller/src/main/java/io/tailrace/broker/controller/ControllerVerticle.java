@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
-import java.util.Set;
 import io.tailrace.broker.controller.ControllerCall.Answer;
 import io.tailrace.broker.controller.ControllerCall.Ask;
 import io.tailrace.broker.controller.ControllerCall.AskQuorum;
@@ -55,6 +54,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -304,7 +304,7 @@ public final class ControllerVerticle extends VerticleBase {
             long tickMs = Math.min(TICK_MS, Math.max(1, config.liveness().sessionTimeoutMs() / TICKS_IN_SESSION));
             watchId = Metronome.setPeriodic(vertx, tickMs, () -> {
                 take(new VotersKnown(Set.copyOf(log.voterIds())));
-take(new Ticked());
+                take(new Ticked());
                 voteKeeper.tick(vertx, images.image());
                 if (isOnlyDemotedVoter()) {
                     resign(new Resign("it is demoted"));

@@ -96,10 +96,10 @@ public final class FailureDetector implements Lease {
 
     private boolean isStopped;
 
-/** The running time of the last accepted heartbeat, or of the last round without a controller or in a new term. */
-private long answeredMs;
+    /** The running time of the last accepted heartbeat, or of the last round without a controller or in a new term. */
+    private long answeredMs;
 
-private long checkedTerm = -1;
+    private long checkedTerm = -1;
     private Map<Integer, Long> pausesMs = Map.of();
     private List<Integer> voters = List.of();
     private volatile List<Integer> unreachable = List.of();
@@ -332,7 +332,7 @@ private long checkedTerm = -1;
 
     private void renew(LeaseHolder.Accepted accepted) {
         answeredMs = clock.at(SteadyClock.nowMs());
-boolean wasHeld = isGranted();
+        boolean wasHeld = isGranted();
         boolean isNewTerm = accepted.term() != holder.heartbeat().term();
         holder.accepted(accepted);
         expiresMs = holder.expiresMs(voters);
@@ -353,7 +353,7 @@ boolean wasHeld = isGranted();
     private Ping.Reply answer(Ping ping) {
         long runningMs = clock.at(SteadyClock.nowMs());
         long term = log.term();
-List<Integer> known = voters.isEmpty() ? log.voterIds() : voters;
+        List<Integer> known = voters.isEmpty() ? log.voterIds() : voters;
         // Only voters get regular pings. Another node would take the gaps between them for pauses.
         long leaseMs = known.contains(nodeId) ? grants.grant(ping, runningMs) : 0;
         schedule.heard(ping, runningMs);
@@ -362,14 +362,16 @@ List<Integer> known = voters.isEmpty() ? log.voterIds() : voters;
         } else {
             withdrawnEpochs.remove(ping.nodeId());
         }
-        return new Ping.Reply(term,
+        return new Ping.Reply(
+                term,
                 known,
                 leaseMs,
                 grants.missing(runningMs),
                 latency.currentMs(runningMs),
                 Ping.VERSION,
                 grants.reporting(it -> it.diskMs() >= DiskLatency.HEALTHY_MS, runningMs),
-                grants.reporting(it -> it.overdue().contains(ping.nodeId()), runningMs), term == checkedTerm && runningMs - answeredMs > sessionMs);
+                grants.reporting(it -> it.overdue().contains(ping.nodeId()), runningMs),
+                term == checkedTerm && runningMs - answeredMs > sessionMs);
     }
 
     private void tick() {
@@ -381,7 +383,7 @@ List<Integer> known = voters.isEmpty() ? log.voterIds() : voters;
             schedule.doubt(node);
         }
         checkPauses(runningMs);
-checkController(nowMs, runningMs);
+        checkController(nowMs, runningMs);
         checkDisks(nowMs, runningMs);
         checkLease();
         pingRound();
@@ -395,18 +397,21 @@ checkController(nowMs, runningMs);
     }
 
     /** Replaces a controller that answers pings but no heartbeats: its event bus is cut, or its event loop hangs. */
-private void checkController(long nowMs, long runningMs) {
-int controllerId = images.image().controllerId();
-long term = log.term();
-if (controllerId < 0 || term != checkedTerm) {
-checkedTerm = term;
-answeredMs = runningMs;
-} else if (runningMs - answeredMs > sessionMs && controllerId != nodeId && !isWithdrawn && reports.lackController(voters, term, nowMs)) {
-log.replaceLeader(controllerId);
-}
-}
+    private void checkController(long nowMs, long runningMs) {
+        int controllerId = images.image().controllerId();
+        long term = log.term();
+        if (controllerId < 0 || term != checkedTerm) {
+            checkedTerm = term;
+            answeredMs = runningMs;
+        } else if (runningMs - answeredMs > sessionMs
+                && controllerId != nodeId
+                && !isWithdrawn
+                && reports.lackController(voters, term, nowMs)) {
+            log.replaceLeader(controllerId);
+        }
+    }
 
-private void checkPauses(long runningMs) {
+    private void checkPauses(long runningMs) {
         Map<Integer, Long> known = pausesMs;
         Map<Integer, Long> learned = grants.pausesMs(runningMs);
         if (!learned.equals(known)) {

@@ -28,10 +28,12 @@ import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.internal.ContextInternal;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -74,6 +76,10 @@ final class LogComparisons {
     private final BiConsumer<HostedPartition, ReplicaSet> lead;
     private final Runnable afterRound;
     private final Map<HostedPartition, Election> elections = new LinkedHashMap<>();
+
+    /** The nodes whose last request has timed out. While they are fenced, they hold up further rounds only briefly. */
+    private final Set<Integer> silent = new HashSet<>();
+
     private boolean isRunning;
     private boolean isClosed;
 
@@ -109,6 +115,9 @@ final class LogComparisons {
                 nodeId, replicas, ownLog(partition), partition.wasInSync(), SteadyClock.nowMs());
         if (machine == null) {
             return false;
+        }
+        if (elections.isEmpty()) {
+            silent.clear();
         }
         elections.put(partition, new Election(partition, machine));
         schedule(1);
@@ -250,21 +259,27 @@ final class LogComparisons {
 
     /** Asks one node to compare its logs, and records the results. The future never fails. */
     private Future<?> ask(int node, Map<Election, CompareLogs.Part> parts) {
-        return channel.askEvenIfFenced(node, new CompareLogs(List.copyOf(parts.values())), REQUEST_TIMEOUT_MS)
-                .transform(reply -> {
-                    int index = 0;
-                    for (Election election : parts.keySet()) {
-                        election.step(
-                                reply.succeeded()
-                                        ? new Event.Compared(
-                                                node,
-                                                comparison(
-                                                        election.partition,
-                                                        reply.result().results().get(index++)))
-                                        : new Event.Unanswered(node, isUnserved(reply.cause())));
-                    }
-                    return Future.succeededFuture();
-                });
+        CompareLogs request = new CompareLogs(List.copyOf(parts.values()));
+        Future<CompareLogs.Reply> response = silent.remove(node)
+                ? channel.ask(node, request, REQUEST_TIMEOUT_MS)
+                : channel.askEvenIfFenced(node, request, REQUEST_TIMEOUT_MS);
+        return response.transform(reply -> {
+            if (reply.cause() instanceof ReplyException it && it.failureType() == ReplyFailure.TIMEOUT) {
+                silent.add(node);
+            }
+            int index = 0;
+            for (Election election : parts.keySet()) {
+                election.step(
+                        reply.succeeded()
+                                ? new Event.Compared(
+                                        node,
+                                        comparison(
+                                                election.partition,
+                                                reply.result().results().get(index++)))
+                                : new Event.Unanswered(node, isUnserved(reply.cause())));
+            }
+            return Future.succeededFuture();
+        });
     }
 
     private Comparison comparison(HostedPartition partition, CompareLogs.Result other) {
