@@ -110,6 +110,8 @@ final class TlsMemoryIT {
                                 identity,
                                 certificates.trusting("trusted", identity)));
         List<String> command = NodeJvm.tailrace(flags);
+        // Archived classes register their finalizers even when finalization is disabled, which then fails.
+        command.removeIf(flag -> flag.matches("-XX:(AOTCache|SharedArchiveFile)=.*"));
         command.addAll(List.of("start", "--config", file.toString()));
         cluster.run(1, command);
         cluster.eventually(() -> assertThat(cluster.printed(1)).anyMatch(line -> line.contains("Ctrl-C stops it")));

@@ -10,6 +10,7 @@ import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.liveness.VoterReports;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
@@ -328,5 +329,11 @@ public final class PlantedMistakes {
         if (planted != Mistake.UNNOTICED_ELECTION || before == null || before != leaderId) {
             listener.onLeadership(term, leaderId);
         }
+    }
+
+    /** The voters also keep that controller. They would otherwise replace it, and so repair the mistake. */
+    @Replaces(value = VoterReports.class, in = "FailureDetector")
+    public static boolean lackController(VoterReports reports, List<Integer> voters, long term, long nowMs) {
+        return planted != Mistake.UNNOTICED_ELECTION && reports.lackController(voters, term, nowMs);
     }
 }
