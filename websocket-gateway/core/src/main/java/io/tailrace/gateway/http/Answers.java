@@ -99,11 +99,10 @@ public final class Answers {
         if (request.version() == HttpVersion.HTTP_2 && !request.isSSL()) {
             return; // This is no browser, and older versions of Java's client fail their requests on GOAWAY.
         }
-        if (request.version() == HttpVersion.HTTP_2 || request.response().headWritten()) {
-            // The time limit must not cut the connection's event streams.
-            Future<Void> unused = request.connection().shutdown(1, TimeUnit.DAYS);
-        } else {
+        if (request.version() != HttpVersion.HTTP_2 && !request.response().headWritten()) {
             request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
         }
+        // Vert.x does not act on the header. The time limit must not cut the connection's event streams.
+        Future<Void> unused = request.connection().shutdown(1, TimeUnit.DAYS);
     }
 }
