@@ -239,10 +239,9 @@ final class RecordsResource {
     }
 
     private static void retryLater(RoutingContext ctx) {
-        HttpServerResponse response = ctx.response();
         long delayMs = ThreadLocalRandom.current().nextLong(MIN_RETRY_MS, MAX_RETRY_MS);
         if (ctx.request().version() != HttpVersion.HTTP_2) {
-            response.putHeader("connection", "close");
+            Answers.closeAfter(ctx.request());
         }
         Answers.retryLater(ctx.request(), delayMs, GatewayMemory.FULL);
     }
