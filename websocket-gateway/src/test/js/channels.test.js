@@ -113,6 +113,24 @@ test('signals go both ways, and are dropped without a connection', async () => {
   client.close();
 });
 
+test('a node that refuses both transports causes no message about the fallback', async (t) => {
+  const requests = t.mock.method(globalThis, 'fetch', async (url) => new Response('', { status: String(url).endsWith('healthz') ? 200 : 503 }));
+  const notices = t.mock.method(console, 'info', () => {});
+  let attempts = 0;
+  class Full {
+    constructor() {
+      if (++attempts === 1) queueMicrotask(() => this.onclose({ code: 1006 }));
+    }
+    close() {}
+  }
+  const client = connect('ws://127.0.0.1/v1/socket', { WebSocket: Full });
+  t.after(() => client.close());
+  await import('../../main/web/fallback.js');
+  client.subscribe('t').next();
+  await until(() => attempts >= 2 && requests.mock.callCount() >= 2);
+  assert.equal(notices.mock.callCount(), 0);
+});
+
 test('a proxy that responds for a stopped node does not cause the fallback', async (t) => {
   const probes = t.mock.method(globalThis, 'fetch', async () => new Response('Bad Gateway', { status: 502 }));
   const notices = t.mock.method(console, 'info', () => {});

@@ -235,6 +235,8 @@ export class Connection {
     if (!this.#owner.publisher().admit(frame)) return this.moveOn(0);
     this.isOpen = true;
     this.#setState('connected');
+    // A full node refuses WebSockets too, so only a working fallback is worth a message.
+    if (this.#detour && (this.#hadWebSocket || !this.limits)) console.info('tailrace: no WebSocket gets through here; the client continues by HTTP requests');
     this.#hadWebSocket = !this.#detour;
     this.#attempt = 0;
     this.#openTimeouts = [];
@@ -329,7 +331,6 @@ export class Connection {
         throw failure;
       });
       if (this.#socket !== search || !this.#isBusy()) return this.#lost(search);
-      console.info('tailrace: no WebSocket gets through here; the client continues by HTTP requests');
       this.#socket = null;
       this.#detour = EventSocket;
       this.dial();

@@ -41,6 +41,7 @@ final class HealthDeployment implements HealthSources {
             ProblemCode.DISK_FULL,
             ProblemCode.DISK_SLOW,
             ProblemCode.LINK_BROKEN,
+            ProblemCode.CLIENTS_REFUSED,
             ProblemCode.NO_CONTROLLER,
             ProblemCode.LOG_CORRUPT,
             ProblemCode.TIERING_FAILING,
