@@ -24,7 +24,7 @@ public record LocalCertificate(Path store, Path pem, TrustManagerFactory trusted
     private static final String PASSWORD = "bench-only";
     private static final String ALIAS = "bench";
 
-    /** Returns the certificate of a folder. The first call creates it. */
+    /** Returns the certificate that is stored in {@code folder}, and creates it if it is missing. */
     static LocalCertificate in(Path folder) throws IOException, InterruptedException {
         Path store = folder.resolve("tls.p12");
         if (!Files.exists(store)) {

@@ -84,7 +84,7 @@ public final class KeyIndexes implements KeyLookups {
         return laneOf(partition).status(partition);
     }
 
-    /** Opens an index, or keeps it open, as a look-up would have done this long ago. */
+    /** Opens the partition's index if necessary, and records that it was used {@code idleMs} ago. */
     public void keep(PartitionKey partition, long idleMs) {
         laneOf(partition).keep(partition, idleMs);
     }

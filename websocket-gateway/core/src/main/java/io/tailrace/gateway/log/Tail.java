@@ -46,7 +46,7 @@ final class Tail {
     private @Nullable Serving serving;
     private PartitionState state = PartitionState.LIVE;
 
-    /** False if a member has joined while the partition was offline, and so takes it for live. */
+    /** False if a member joined while the partition was offline, and still assumes that it is live. */
     private boolean isStateKnown = true;
 
     private int members;

@@ -9,7 +9,7 @@ import java.util.SequencedMap;
 import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
-/** Spares nodes from sending a large {@link KeyHashes} with every request. Either side may forget at any time. Thread-safe. */
+/** Caches large {@link KeyHashes}, so that requests need not repeat them. Sender and receiver may evict at any time. Thread-safe. */
 final class KeyHashesCache {
     private static final int MAX_SENT = 4096;
 
