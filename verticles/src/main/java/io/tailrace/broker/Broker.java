@@ -161,7 +161,7 @@ public final class Broker {
     }
 
     private static NodeTls tls(ClusterConfig cluster) {
-        return NodeTls.of(cluster.secret(), cluster.tls(), cluster.tlsEngine(), cluster.certificates());
+        return NodeTls.of(cluster.secret(), cluster.tls().mode(), cluster.tls().engine(), cluster.tls().certificates());
     }
 
     /** Logs the reason only if stopping takes a while: the caller reports it afterwards. */
@@ -318,7 +318,7 @@ public final class Broker {
         clusterPort
                 .peers()
                 .ifPresent(it ->
-                        core.live.onChange(changed -> it.renew(changed.cluster().certificates())));
+                        core.live.onChange(changed -> it.renew(changed.cluster().tls().certificates())));
         new CertificateWatch(core.live).start(vertx);
         return Future.succeededFuture();
     }
@@ -337,7 +337,7 @@ public final class Broker {
     }
 
     private StopBudget stopBudget() {
-        return new StopBudget(config.cluster().shutdownWaitMs(), config.http().moveTimeoutMs());
+        return new StopBudget(config.cluster().shutdown().waitMs(), config.http().moveTimeoutMs());
     }
 
     /** Completes, with the reason, if the node can go on no longer: the process must stop. */

@@ -96,7 +96,7 @@ final class CertificateWatch {
 
     private boolean hasCertificates() {
         return !live.get().security().tls().isEmpty()
-                || !live.get().cluster().certificateFiles().isEmpty();
+                || !live.get().cluster().tls().files().isEmpty();
     }
 
     private synchronized void step() {
@@ -120,7 +120,7 @@ final class CertificateWatch {
     static List<Problem> problems(BrokerConfig config, Instant now) {
         Map<String, KeyManagerFactory> stores = new TreeMap<>();
         config.security().tls().forEach((listener, tls) -> stores.put("listener " + listener, tls.keys()));
-        config.cluster().certificates().keys().ifPresent(keys -> stores.put("the cluster port", keys));
+        config.cluster().tls().certificates().keys().ifPresent(keys -> stores.put("the cluster port", keys));
         List<Problem> problems = new ArrayList<>();
         stores.forEach((name, keys) -> TlsConfig.certificatesOf(keys).stream()
                 .max(Comparator.comparing(X509Certificate::getNotAfter))
@@ -149,7 +149,7 @@ final class CertificateWatch {
     private static Map<Path, String> fileStates(BrokerConfig config) {
         Map<Path, String> files = new TreeMap<>();
         config.security().tls().values().forEach(tls -> tls.files().forEach(file -> files.put(file, state(file))));
-        config.cluster().certificateFiles().forEach(file -> files.put(file, state(file)));
+        config.cluster().tls().files().forEach(file -> files.put(file, state(file)));
         return files;
     }
 

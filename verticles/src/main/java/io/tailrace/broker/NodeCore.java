@@ -314,7 +314,7 @@ public final class NodeCore {
                 links.replicaTransport(vertx),
                 config.cluster().replicaLagMaxMs(),
                 config.storage().scrub().rules().maxBytesPerSecond(),
-                config.cluster().moveBytesPerSecond(),
+                config.cluster().moves().bytesPerSecond(),
                 racks);
         return ReplicaServerVerticle.deploy(vertx, replicaDeps, deployed)
                 .compose(serving -> vertx.deployVerticle(new ReplicaFetcherVerticle(replicaDeps)))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.cluster.QuorumState;
 import io.tailrace.broker.backup.restore.RestoreNote;
@@ -224,8 +225,8 @@ final class NodeMetadata {
 
     /** Has what this node leads moved to others, if there are any. Never fails. */
     Future<Void> leave() {
-        long timeoutMs = config.cluster().shutdownMs();
-        return timeoutMs > 0 ? plane.leave(timeoutMs + config.cluster().shutdownWaitMs()) : Future.succeededFuture();
+        ClusterConfig.Shutdown shutdown = config.cluster().shutdown();
+return shutdown.isControlled() ? plane.leave(shutdown.timeoutMs()) : Future.succeededFuture();
     }
 
     /** Notes that this node's logs are as it confirmed them: after the last of them is closed. */
@@ -272,16 +273,10 @@ final class NodeMetadata {
                         RemoteStorageConfigKeys.of(config).isPresent()),
                 Optional.of(Incarnation.of(
                         locked.directoryId(), ThreadLocalRandom.current().nextLong())),
-                new ControllerConfig.Liveness(
-                        config.cluster().sessionTimeoutMs(),
-                        config.cluster().timeouts().nodeMs(),
-                        config.cluster().rebalance(),
-                        config.cluster().rebalanceIntervalMs(),
-                        config.cluster().replacementMs(),
-                        config.cluster().demotes()),
+                config.cluster().liveness(),
                 config.internalTopics(),
                 new ControllerConfig.Scaling(
-                        config.cluster().moveDiskMaxPercent(), config.cluster().shutdownWaitMs()),
+                        config.cluster().moves().diskMaxPercent(), config.cluster().shutdown().waitMs()),
                 restored);
     }
 

@@ -115,7 +115,7 @@ public final class NativeLibraries {
 
     private static Optional<String> loadAll(BrokerConfig config) {
         // A node without TLS loads it too, because it may get such a listener while it runs.
-        if (config.cluster().tlsEngine() != TlsEngine.JVM
+        if (config.cluster().tls().engine() != TlsEngine.JVM
                 || config.security().tls().values().stream().anyMatch(tls -> tls.engine() != TlsEngine.JVM)) {
             Optional<String> unused = BoringSsl.load(); // each port that wants it reports a failure
         }

@@ -59,7 +59,7 @@ record Ports(BrokerConfig config) {
                 && config.listeners().bound().stream()
                         .anyMatch(it -> !config.security().requiresLogin(it)
                                 && ListenerAddress.covers(it.host(), bound.host()));
-        if (config.cluster().tls() == NodeTls.Mode.OFF && !isChosen && !isAsOpen) {
+        if (config.cluster().tls().mode() == NodeTls.Mode.OFF && !isChosen && !isAsOpen) {
             throw new RefusedException("cluster.secret is not set, so ports " + bound.port() + " to " + bound.busPort()
                     + " would give callers more than the Kafka listeners do. Set the same cluster.secret on all nodes,"
                     + " or cluster.tls=off if only nodes can reach these ports");
@@ -115,7 +115,7 @@ record Ports(BrokerConfig config) {
         config.cluster()
                 .listener()
                 .ifPresent(it -> lines.add(it.port() + "-" + it.busPort() + " other nodes" + where(it.host())
-                        + (config.cluster().tls() == NodeTls.Mode.OFF ? "no login, no TLS" : "cluster.secret, TLS")));
+                        + (config.cluster().tls().mode() == NodeTls.Mode.OFF ? "no login, no TLS" : "cluster.secret, TLS")));
         return lines;
     }
 

@@ -57,7 +57,7 @@ class NodeCertificatesTest {
 
     private NodeTls tls(Path... stores) {
         ClusterConfig config = config(stores);
-        return NodeTls.of(config.secret(), config.tls(), engine, config.certificates());
+        return NodeTls.of(config.secret(), config.tls().mode(), engine, config.tls().certificates());
     }
 
     private static ClusterConfig config(Path... stores) {
@@ -115,10 +115,10 @@ class NodeCertificatesTest {
         NodeTls node = tls(both, old);
         NodeTls believesTheFreshOne = tls(certificates.trusting("one", fresh), fresh);
         assertThatThrownBy(() -> assertReach(node, believesTheFreshOne)).hasMessageContaining("refuses this node");
-        node.renew(config(both, fresh).certificates());
+        node.renew(config(both, fresh).tls().certificates());
         assertReach(node, believesTheFreshOne);
         assertThatThrownBy(() -> node.renew(
-                        config(certificates.trusting("none", old), fresh).certificates()))
+                        config(certificates.trusting("none", old), fresh).tls().certificates()))
                 .hasMessageContaining("does not believe its own certificate");
         assertReach(node, believesTheFreshOne);
     }

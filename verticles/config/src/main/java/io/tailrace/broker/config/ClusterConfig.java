@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.tailrace.cluster.controller.ControllerConfig.Liveness;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.trust.NodeTls;
@@ -28,17 +29,8 @@ import java.util.Set;
  * @param beginNodes the number of nodes that form a new cluster; 0 for the number of {@code bootstrap} entries, -1 if
  *     this node never forms one
  * @param secret the secret that all nodes share; empty only for a standalone node
- * @param tls whether traffic between nodes is encrypted
- * @param certificates a certificate to present instead of the generated one, and further certificates to trust
- * @param certificateFiles the files of those certificates
  * @param voters the number of voters of the metadata log; further nodes are observers
  * @param replicaLagMaxMs the time after which a lagging follower leaves the ISR
- * @param replacementMs the time after which an absent node's replicas are replaced; 0 for never
- * @param demotes whether a node with a slow disk or a broken link loses its leaderships and leaves the ISRs
- * @param shutdownMs how long a clean shutdown waits to hand over leadership; 0 to skip that
- * @param shutdownWaitMs how much longer it waits while the cluster still depends on this node
- * @param moveBytesPerSecond the rate limit for replicas that move to this node; 0 for no limit
- * @param moveDiskMaxPercent the disk usage up to which replicas are moved to this node
  */
 public record ClusterConfig(
         Optional<PeerAddress> listener,
@@ -46,23 +38,45 @@ public record ClusterConfig(
         List<PeerAddress> bootstrap,
         int beginNodes,
         String secret,
-        NodeTls.Mode tls,
-        TlsEngine tlsEngine,
-        TlsStores certificates,
-        List<Path> certificateFiles,
+        Tls tls,
         int voters,
-        Timeouts timeouts,
         long heartbeatMs,
-        long sessionTimeoutMs,
+        Liveness liveness,
         long replicaLagMaxMs,
-        boolean rebalance,
-        long rebalanceIntervalMs,
-        long replacementMs,
-        boolean demotes,
-        long shutdownMs,
-        long shutdownWaitMs,
-        long moveBytesPerSecond,
-        int moveDiskMaxPercent) {
+        Shutdown shutdown,
+        Moves moves) {
+
+    /**
+     * The encryption of traffic between nodes.
+     *
+     * @param certificates a certificate to present instead of the generated one, and further certificates to trust
+     * @param files the files of those certificates
+     */
+    public record Tls(NodeTls.Mode mode, TlsEngine engine, TlsStores certificates, List<Path> files) {}
+
+    /**
+     * The settings of a clean shutdown.
+     *
+     * @param isControlled whether the node first hands over its leaderships
+     * @param waitMs how much longer it waits while the cluster still depends on it
+     */
+    public record Shutdown(boolean isControlled, long waitMs) {
+
+        private static final long HANDOVER_MS = 10_000;
+
+        /** Returns the longest time that a controlled shutdown waits for the controller. */
+        public long timeoutMs() {
+            return HANDOVER_MS + waitMs;
+        }
+    }
+
+    /**
+     * The limits for replicas that move to this node.
+     *
+     * @param bytesPerSecond the rate of copying; 0 for no limit
+     * @param diskMaxPercent the disk usage up to which replicas are moved
+     */
+    public record Moves(long bytesPerSecond, int diskMaxPercent) {}
 
     static final Key<Optional<String>> LISTENER = Key.optional(
             "cluster.listener",
@@ -218,7 +232,6 @@ public record ClusterConfig(
 
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "::1");
     private static final int MIN_SECRET_LENGTH = 16;
-    private static final long SHUTDOWN_MS = 10_000;
 
     public ClusterConfig {
         bootstrap = List.copyOf(bootstrap);
@@ -316,23 +329,12 @@ public record ClusterConfig(
                 bootstrap,
                 settings.get(BEGIN_NODES),
                 secret,
-                tls(settings),
-                TlsConfig.engine(settings, NODES),
-                TlsConfig.ownStores(settings, NODES),
-                TlsConfig.ownFiles(settings, NODES),
-                settings.get(VOTERS),
-                timeouts,
-                heartbeatMs,
-                timeouts.sessionMs(settings.get(SESSION)),
-                settings.get(REPLICA_LAG),
-                settings.get(REBALANCE),
-                settings.get(REBALANCE_INTERVAL) * 1_000,
-                settings.get(REPLACEMENT),
-                settings.get(DEMOTION),
-                settings.get(CONTROLLED_SHUTDOWN) ? SHUTDOWN_MS : 0,
-                settings.get(SHUTDOWN_WAIT),
-                settings.get(MOVE_RATE),
-                settings.get(MOVE_DISK));
+new Tls(tls(settings), TlsConfig.engine(settings, NODES), TlsConfig.ownStores(settings, NODES), TlsConfig.ownFiles(settings, NODES)),
+settings.get(VOTERS), heartbeatMs,
+new Liveness(timeouts.sessionMs(settings.get(SESSION)), timeouts.nodeMs(), settings.get(REBALANCE), settings.get(REBALANCE_INTERVAL) * 1_000, settings.get(REPLACEMENT), settings.get(DEMOTION)),
+settings.get(REPLICA_LAG),
+new Shutdown(settings.get(CONTROLLED_SHUTDOWN), settings.get(SHUTDOWN_WAIT)),
+new Moves(settings.get(MOVE_RATE), settings.get(MOVE_DISK)));
     }
 
     /**
@@ -395,6 +397,10 @@ public record ClusterConfig(
     /** Returns true if this node is configured as part of a cluster. */
     public boolean isClustered() {
         return listener.isPresent();
+    }
+
+    public Timeouts timeouts() {
+        return new Timeouts(liveness.nodeTimeoutMs());
     }
 
     /** Omits the secret. */
