@@ -161,7 +161,11 @@ public final class Broker {
     }
 
     private static NodeTls tls(ClusterConfig cluster) {
-        return NodeTls.of(cluster.secret(), cluster.tls().mode(), cluster.tls().engine(), cluster.tls().certificates());
+        return NodeTls.of(
+                cluster.secret(),
+                cluster.tls().mode(),
+                cluster.tls().engine(),
+                cluster.tls().certificates());
     }
 
     /** Logs the reason only if stopping takes a while: the caller reports it afterwards. */
@@ -317,8 +321,8 @@ public final class Broker {
     private Future<?> watchCertificates() {
         clusterPort
                 .peers()
-                .ifPresent(it ->
-                        core.live.onChange(changed -> it.renew(changed.cluster().tls().certificates())));
+                .ifPresent(it -> core.live.onChange(
+                        changed -> it.renew(changed.cluster().tls().certificates())));
         new CertificateWatch(core.live).start(vertx);
         return Future.succeededFuture();
     }
@@ -337,7 +341,8 @@ public final class Broker {
     }
 
     private StopBudget stopBudget() {
-        return new StopBudget(config.cluster().shutdown().waitMs(), config.http().moveTimeoutMs());
+        return new StopBudget(
+                config.cluster().shutdown().waitMs(), config.http().moveTimeoutMs());
     }
 
     /** Completes, with the reason, if the node can go on no longer: the process must stop. */

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.cluster.QuorumState;
 import io.tailrace.broker.backup.restore.RestoreNote;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.config.KnownConfigKeys;
 import io.tailrace.broker.config.ListenerAddress;
 import io.tailrace.broker.config.RemoteStorageConfigKeys;
@@ -226,7 +226,7 @@ final class NodeMetadata {
     /** Has what this node leads moved to others, if there are any. Never fails. */
     Future<Void> leave() {
         ClusterConfig.Shutdown shutdown = config.cluster().shutdown();
-return shutdown.isControlled() ? plane.leave(shutdown.timeoutMs()) : Future.succeededFuture();
+        return shutdown.isControlled() ? plane.leave(shutdown.timeoutMs()) : Future.succeededFuture();
     }
 
     /** Notes that this node's logs are as it confirmed them: after the last of them is closed. */
@@ -276,7 +276,8 @@ return shutdown.isControlled() ? plane.leave(shutdown.timeoutMs()) : Future.succ
                 config.cluster().liveness(),
                 config.internalTopics(),
                 new ControllerConfig.Scaling(
-                        config.cluster().moves().diskMaxPercent(), config.cluster().shutdown().waitMs()),
+                        config.cluster().moves().diskMaxPercent(),
+                        config.cluster().shutdown().waitMs()),
                 restored);
     }
 

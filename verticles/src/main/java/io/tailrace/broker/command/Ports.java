@@ -115,7 +115,9 @@ record Ports(BrokerConfig config) {
         config.cluster()
                 .listener()
                 .ifPresent(it -> lines.add(it.port() + "-" + it.busPort() + " other nodes" + where(it.host())
-                        + (config.cluster().tls().mode() == NodeTls.Mode.OFF ? "no login, no TLS" : "cluster.secret, TLS")));
+                        + (config.cluster().tls().mode() == NodeTls.Mode.OFF
+                                ? "no login, no TLS"
+                                : "cluster.secret, TLS")));
         return lines;
     }
 

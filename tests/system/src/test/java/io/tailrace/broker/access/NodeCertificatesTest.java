@@ -57,7 +57,8 @@ class NodeCertificatesTest {
 
     private NodeTls tls(Path... stores) {
         ClusterConfig config = config(stores);
-        return NodeTls.of(config.secret(), config.tls().mode(), engine, config.tls().certificates());
+        return NodeTls.of(
+                config.secret(), config.tls().mode(), engine, config.tls().certificates());
     }
 
     private static ClusterConfig config(Path... stores) {

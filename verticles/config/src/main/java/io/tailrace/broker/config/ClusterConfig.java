@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.cluster.controller.ControllerConfig.Liveness;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cli.text.TextFile;
+import io.tailrace.cluster.controller.ControllerConfig.Liveness;
 import io.tailrace.cluster.controller.ControllerConfig.Scaling;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.liveness.Timeouts;
@@ -329,12 +329,23 @@ public record ClusterConfig(
                 bootstrap,
                 settings.get(BEGIN_NODES),
                 secret,
-new Tls(tls(settings), TlsConfig.engine(settings, NODES), TlsConfig.ownStores(settings, NODES), TlsConfig.ownFiles(settings, NODES)),
-settings.get(VOTERS), heartbeatMs,
-new Liveness(timeouts.sessionMs(settings.get(SESSION)), timeouts.nodeMs(), settings.get(REBALANCE), settings.get(REBALANCE_INTERVAL) * 1_000, settings.get(REPLACEMENT), settings.get(DEMOTION)),
-settings.get(REPLICA_LAG),
-new Shutdown(settings.get(CONTROLLED_SHUTDOWN), settings.get(SHUTDOWN_WAIT)),
-new Moves(settings.get(MOVE_RATE), settings.get(MOVE_DISK)));
+                new Tls(
+                        tls(settings),
+                        TlsConfig.engine(settings, NODES),
+                        TlsConfig.ownStores(settings, NODES),
+                        TlsConfig.ownFiles(settings, NODES)),
+                settings.get(VOTERS),
+                heartbeatMs,
+                new Liveness(
+                        timeouts.sessionMs(settings.get(SESSION)),
+                        timeouts.nodeMs(),
+                        settings.get(REBALANCE),
+                        settings.get(REBALANCE_INTERVAL) * 1_000,
+                        settings.get(REPLACEMENT),
+                        settings.get(DEMOTION)),
+                settings.get(REPLICA_LAG),
+                new Shutdown(settings.get(CONTROLLED_SHUTDOWN), settings.get(SHUTDOWN_WAIT)),
+                new Moves(settings.get(MOVE_RATE), settings.get(MOVE_DISK)));
     }
 
     /**

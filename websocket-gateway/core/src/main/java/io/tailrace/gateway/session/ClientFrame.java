@@ -72,52 +72,7 @@ public sealed interface ClientFrame {
             Optional<String> presence,
             Optional<Boolean> decode,
             boolean compact)
-            implements ClientFrame {
-
-        /** Creates a subscription that leaves it to the sub-protocol whether records are decoded with their schemas. */
-        public Subscribe(
-                long id,
-                String topic,
-                Partitions partitions,
-                Optional<String> group,
-                From from,
-                Filter filter,
-                Pace pace,
-                Format format,
-                long records,
-                long bytes,
-                Optional<String> presence) {
-            this(
-                    id,
-                    topic,
-                    partitions,
-                    group,
-                    from,
-                    filter,
-                    pace,
-                    format,
-                    records,
-                    bytes,
-                    presence,
-                    Optional.empty(),
-                    false);
-        }
-
-        /** Creates a subscription whose subscriber does not appear in presence lists. */
-        public Subscribe(
-                long id,
-                String topic,
-                Partitions partitions,
-                Optional<String> group,
-                From from,
-                Filter filter,
-                Pace pace,
-                Format format,
-                long records,
-                long bytes) {
-            this(id, topic, partitions, group, from, filter, pace, format, records, bytes, Optional.empty());
-        }
-    }
+            implements ClientFrame {}
 
     /**
      * Subscribes to a presence list: the server sends its current members, and then those that join and leave.

@@ -31,33 +31,31 @@ final class ClientFramesTest {
     void readsASubscription() {
         assertThat(ClientFrames.parse("{\"type\":\"sub\",\"id\":1,\"topic\":\"t\",\"partitions\":[0,2],"
                         + "\"from\":{\"offset\":5},\"credit\":{\"records\":10,\"bytes\":100}}"))
-                .isEqualTo(new ClientFrame.Subscribe(
-                        1,
-                        "t",
-                        Partitions.of(List.of(0, 2)),
-                        Optional.empty(),
-                        new From.Everywhere(new StartPoint.At(Position.at(5))),
-                        Filter.ALL,
-                        Pace.ALL,
-                        Format.RECORDS,
-                        10,
-                        100));
+                .isEqualTo(subscribe(Partitions.of(List.of(0, 2)), new StartPoint.At(Position.at(5)), 10, 100));
     }
 
     @Test
     void aSubscriptionBeginsAtTheLatestWithNoCreditUnlessItSaysMore() {
         assertThat(ClientFrames.parse("{\"type\":\"sub\",\"id\":1,\"topic\":\"t\"}"))
-                .isEqualTo(new ClientFrame.Subscribe(
-                        1,
-                        "t",
-                        Partitions.ALL,
-                        Optional.empty(),
-                        new From.Everywhere(new StartPoint.Latest()),
-                        Filter.ALL,
-                        Pace.ALL,
-                        Format.RECORDS,
-                        0,
-                        0));
+                .isEqualTo(subscribe(Partitions.ALL, new StartPoint.Latest(), 0, 0));
+    }
+
+    /** Returns subscription 1 to the topic "t", with the defaults for all other fields. */
+    private static ClientFrame.Subscribe subscribe(Partitions partitions, StartPoint start, long records, long bytes) {
+        return new ClientFrame.Subscribe(
+                1,
+                "t",
+                partitions,
+                Optional.empty(),
+                new From.Everywhere(start),
+                Filter.ALL,
+                Pace.ALL,
+                Format.RECORDS,
+                records,
+                bytes,
+                Optional.empty(),
+                Optional.empty(),
+                false);
     }
 
     @Test
