@@ -66,7 +66,8 @@ public interface MetadataLog extends AutoCloseable {
      * member with the same node id and another directory has lost its disk, and is replaced. Completes at once if the
      * node is already a member.
      *
-     * <p>Fails if this node does not lead, or another membership change is running; the caller then retries.
+     * <p>Fails if this node does not lead, if another membership change is running, or if no majority of the old or of
+     * the new voters responds. The caller then retries.
      */
     CompletionStage<Void> admit(int nodeId, String directoryId, String address, int maxVoters);
 

@@ -51,7 +51,7 @@ final class Decommission {
         if (leaving == nodeId || !takesPart) {
             return Future.succeededFuture();
         }
-        LOG.info("node={} was removed from the metadata log", leaving);
-        return QuorumChange.of(vertx, log.expel(leaving, votersMost));
+        return QuorumChange.of(vertx, log.expel(leaving, votersMost))
+                .onSuccess(done -> LOG.info("node={} was removed from the metadata log", leaving));
     }
 }

@@ -66,6 +66,15 @@ record Candidacy(RaftServer server, Voters voters) {
         return answers.stream().map(CompletableFuture::join).reduce(Prospect.NONE, Prospect::and);
     }
 
+    /** Completes with true if a member responds to a pre-vote, with or without its vote, and knows no later term. */
+    CompletableFuture<Boolean> responds(RaftServer.Division division, RaftPeerId member) {
+        long term = division.getInfo().getCurrentTerm();
+        return CompletableFuture.supplyAsync(
+                        () -> preVote(member, division, lastEntry(division)).getTerm() <= term,
+                        Thread::startVirtualThread)
+                .exceptionally(unreachable -> false);
+    }
+
     /** Waits while the voters ahead of this one stand for election. */
     static void awaitTurn(Prospect prospect) throws InterruptedException {
         TimeUnit.MILLISECONDS.sleep(prospect.ahead() * TURN_MS);
@@ -89,17 +98,21 @@ record Candidacy(RaftServer server, Voters voters) {
     }
 
     private Prospect ask(RaftPeerId other, RaftServer.Division division, TermIndex own) {
+        RequestVoteReplyProto reply = preVote(other, division, own);
+        int order = TermIndex.valueOf(reply.getLastEntry()).compareTo(own);
+        boolean isAhead = order > 0
+                || order == 0 && other.toString().compareTo(server.getId().toString()) < 0;
+        return new Prospect(reply.getServerReply().getSuccess() ? 1 : 0, isAhead ? 1 : 0);
+    }
+
+    private RequestVoteReplyProto preVote(RaftPeerId other, RaftServer.Division division, TermIndex own) {
         try {
-            RequestVoteReplyProto reply = voters.requestVote(RequestVoteRequestProto.newBuilder()
+            return voters.requestVote(RequestVoteRequestProto.newBuilder()
                     .setServerRequest(header(server.getId(), other, division))
                     .setCandidateTerm(division.getInfo().getCurrentTerm())
                     .setCandidateLastEntry(own.toProto())
                     .setPreVote(true)
                     .build());
-            int order = TermIndex.valueOf(reply.getLastEntry()).compareTo(own);
-            boolean isAhead = order > 0
-                    || order == 0 && other.toString().compareTo(server.getId().toString()) < 0;
-            return new Prospect(reply.getServerReply().getSuccess() ? 1 : 0, isAhead ? 1 : 0);
         } catch (IOException e) {
             throw new CompletionException(e);
         }

@@ -386,7 +386,7 @@ public final class RatisMetadataLog implements MetadataLog {
                 observers.add(joiner);
                 observerLetInAtTerm = term();
             }
-            return Optional.of(arguments(voters, observers));
+            return Optional.of(arguments(conf, voters, observers));
         });
     }
 
@@ -407,7 +407,7 @@ public final class RatisMetadataLog implements MetadataLog {
                                     QuorumConfig.Voter.nodeIdOf(heir.getId().toString()));
                         });
                     }
-                    return voted || observed ? Optional.of(arguments(voters, observers)) : Optional.empty();
+                    return voted || observed ? Optional.of(arguments(conf, voters, observers)) : Optional.empty();
                 })
                 .thenCompose(done -> known(promoted.get(), VOTE_KNOWN_TRIES));
     }
@@ -423,7 +423,7 @@ public final class RatisMetadataLog implements MetadataLog {
                     return peer.map(it -> {
                         from.remove(it);
                         (votes ? voters : observers).add(it);
-                        return arguments(voters, observers);
+                        return arguments(conf, voters, observers);
                     });
                 })
                 .thenCompose(done -> known(votes ? nodeId : NO_NODE, VOTE_KNOWN_TRIES));
@@ -467,8 +467,13 @@ public final class RatisMetadataLog implements MetadataLog {
         return QuorumConfig.Voter.nodeIdOf(peer.getId().toString()) == nodeId;
     }
 
-    private static SetConfigurationRequest.Arguments arguments(List<RaftPeer> voters, List<RaftPeer> observers) {
+    /** Ratis rejects the change if the members are no longer those of {@code from}, because it would undo another one. */
+    private static SetConfigurationRequest.Arguments arguments(
+            RaftConfiguration from, List<RaftPeer> voters, List<RaftPeer> observers) {
         return SetConfigurationRequest.Arguments.newBuilder()
+                .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+                .setServersInCurrentConf(new ArrayList<>(from.getCurrentPeers()))
+                .setListenersInCurrentConf(new ArrayList<>(from.getCurrentPeers(RaftPeerRole.LISTENER)))
                 .setServersInNewConf(voters)
                 .setListenersInNewConf(observers)
                 .build();
@@ -490,8 +495,10 @@ public final class RatisMetadataLog implements MetadataLog {
             if (wanted.isEmpty()) {
                 return CompletableFuture.completedFuture(null);
             }
-            return ask(() -> running.setConfigurationAsync(new SetConfigurationRequest(
-                            client, running.getId(), groupId, nextCall.getAndIncrement(), wanted.get())))
+            Candidacy candidacy = new Candidacy(running, running.getServerRpc()::requestVote);
+            return MajorityCheck.run(division, candidacy, wanted.get().getServersInNewConf())
+                    .thenCompose(confirmed -> ask(() -> running.setConfigurationAsync(new SetConfigurationRequest(
+                            client, running.getId(), groupId, nextCall.getAndIncrement(), wanted.get()))))
                     .thenAccept(RatisMetadataLog::succeeded)
                     .exceptionallyCompose(this::notCaughtUp);
         } catch (IOException e) {
@@ -510,6 +517,15 @@ public final class RatisMetadataLog implements MetadataLog {
         return cause instanceof ReconfigurationTimeoutException && observerLetInAtTerm == term()
                 ? resign().handle((done, refused) -> null).thenCompose(any -> failed)
                 : failed;
+    }
+
+    /**
+     * Returns true if a change of members has failed only because of another one.
+     *
+     * @param message that of the failure, which is all that a joining node receives
+     */
+    public static boolean isConcurrentChange(String message) {
+        return message.contains("ReconfigurationInProgress") || message.contains("is different than the request");
     }
 
     private static void succeeded(RaftClientReply reply) {

@@ -2,6 +2,7 @@
 package io.tailrace.broker.quorum;
 
 import static io.tailrace.broker.quorum.TestQuorum.voter;
+import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,7 +10,10 @@ import io.tailrace.broker.quorum.QuorumConfig.Voter;
 import io.tailrace.cluster.metadata.QuorumView;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -289,5 +293,94 @@ class QuorumMembersTest {
                     .isInstanceOfAny(ExecutionException.class, TimeoutException.class);
             assertThat(quorum.listener(emptied).texts()).isEmpty();
         }
+    }
+
+    /** With this election timeout, node 1 does not notice that it is alone. */
+    @Test
+    void aLeaderWithoutItsMajorityBeginsNoChange() throws Exception {
+        try (TestQuorum quorum = new TestQuorum(dir, 600_000)) {
+            quorum.startOneAndThoseThatMayJoin(3);
+            quorum.admit(2, 3);
+            quorum.admit(3, 3);
+            quorum.append("a");
+            quorum.stop(2);
+            quorum.stop(3);
+            quorum.startAgain(new Voter(2, "otherDisk", voter(2).address()), "emptied");
+            RatisMetadataLog leader = quorum.log(1);
+
+            assertThat(failureOf(leader.admit(2, "otherDisk", voter(2).address(), 3)))
+                    .contains("no majority");
+            assertThat(failureOf(leader.expel(2, 3))).contains("no majority");
+            assertThat(failureOf(leader.setVote(2, false))).contains("no majority");
+
+            assertThat(leader.describe().voters())
+                    .extracting(QuorumView.Member::directoryId)
+                    .containsExactly("dir1", "dir2", "dir3");
+            assertThat(quorum.listener(2).texts()).isEmpty();
+            // One disk that is mounted again restores the majority.
+            quorum.stop(2);
+            quorum.startAgain(2);
+            quorum.append("b");
+        }
+    }
+
+    @Test
+    void aChangeThatWouldLeaveNoMajorityIsRefused() throws Exception {
+        try (TestQuorum quorum = new TestQuorum(dir, 600_000)) {
+            quorum.startOneAndThoseThatMayJoin(4);
+            for (int node = 2; node <= 4; node++) {
+                quorum.admit(node, 3);
+            }
+            quorum.stop(3);
+            quorum.stop(4);
+            RatisMetadataLog leader = quorum.log(1);
+
+            assertThat(failureOf(leader.expel(2, 3))).contains("no majority");
+            assertThat(failureOf(leader.setVote(2, false))).contains("no majority");
+            assertThat(failureOf(leader.setVote(4, true))).contains("no majority");
+
+            quorum.setVote(3, false);
+            quorum.append("a");
+            assertThat(quorum.view().voterIds()).containsExactly(1, 2);
+        }
+    }
+
+    @Test
+    void aChangeDoesNotUndoOneThatOvertookIt() throws Exception {
+        try (TestQuorum quorum = new TestQuorum(dir, 600_000)) {
+            quorum.startOneAndThoseThatMayJoin(4);
+            quorum.admit(2, 5);
+            CompletableFuture<Void> released = new CompletableFuture<>();
+            CompletableFuture<Void> held = quorum.holdNextVoteRequest(1, released);
+            CompletionStage<Void> late = quorum.log(1).admit(4, "dir4", voter(4).address(), 5);
+            assertThat(held).succeedsWithin(TIMEOUT);
+
+            quorum.admit(3, 5);
+            released.complete(null);
+
+            assertThat(failureOf(late)).matches(RatisMetadataLog::isConcurrentChange);
+            assertThat(quorum.view().voterIds()).containsExactly(1, 2, 3);
+        }
+    }
+
+    /** Node 2 does not run, so its admission lasts. A joining node gets only the message of the failure. */
+    @Test
+    void theFailureOfASecondChangeSaysThatOneIsInProgress() throws Exception {
+        try (TestQuorum quorum = new TestQuorum(dir, 600_000)) {
+            quorum.startOneAndThoseThatMayJoin(1);
+            quorum.append("a");
+
+            CompletionStage<Void> first = quorum.log(1).admit(2, "dir2", voter(2).address(), 3);
+
+            assertThat(failureOf(quorum.log(1).admit(3, "dir3", voter(3).address(), 3)))
+                    .matches(RatisMetadataLog::isConcurrentChange);
+            assertThat(first).isNotDone();
+        }
+    }
+
+    private static String failureOf(CompletionStage<Void> change) throws Exception {
+        return change.handle((done, failure) -> failure == null ? "none" : failure.getMessage())
+                .toCompletableFuture()
+                .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 }

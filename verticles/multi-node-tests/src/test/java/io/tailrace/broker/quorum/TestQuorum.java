@@ -10,8 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -35,6 +37,7 @@ final class TestQuorum implements AutoCloseable {
     private final Map<String, PeerTransport.Receiver> receivers = new ConcurrentHashMap<>();
     private final Map<String, BooleanSupplier> cut = new ConcurrentHashMap<>();
     private final Map<String, Semaphore> voteReplies = new ConcurrentHashMap<>();
+    private final Map<String, Runnable> beforeVoteRequest = new ConcurrentHashMap<>();
     private final Map<Integer, RatisMetadataLog> logs = new TreeMap<>();
     private final Map<Integer, RecordingListener> listeners = new TreeMap<>();
 
@@ -148,6 +151,16 @@ final class TestQuorum implements AutoCloseable {
         }
     }
 
+    /** Holds a node's next vote request until it is released. The result completes when the request waits. */
+    CompletableFuture<Void> holdNextVoteRequest(int from, CompletableFuture<Void> released) {
+        CompletableFuture<Void> held = new CompletableFuture<>();
+        beforeVoteRequest.put(voter(from).address(), () -> {
+            held.complete(null);
+            released.join();
+        });
+        return held;
+    }
+
     private Semaphore voteReplies(String link) {
         return voteReplies.computeIfAbsent(link, any -> new Semaphore(0));
     }
@@ -244,6 +257,9 @@ final class TestQuorum implements AutoCloseable {
 
         @Override
         public byte[] call(int nodeId, String address, Kind kind, byte[] request) throws IOException {
+            if (kind == Kind.REQUEST_VOTE) {
+                Optional.ofNullable(beforeVoteRequest.remove(self)).ifPresent(Runnable::run);
+            }
             Receiver receiver = receivers.get(address);
             if (receiver == null
                     || cut.getOrDefault(self + address, () -> false).getAsBoolean()) {

@@ -6,6 +6,7 @@ import io.tailrace.broker.peer.FormationVote.Round;
 import io.tailrace.broker.peer.FormationVote.Verdict;
 import io.tailrace.broker.peer.NodeAddresses.Claimant;
 import io.tailrace.broker.quorum.Lineage;
+import io.tailrace.broker.quorum.RatisMetadataLog;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -549,7 +550,7 @@ public final class ClusterFormation {
 
     private void reportFailedJoin(Throwable failure) {
         // Nodes that start together are admitted one after the other.
-        boolean isQueued = String.valueOf(failure.getMessage()).contains("ReconfigurationInProgress");
+        boolean isQueued = RatisMetadataLog.isConcurrentChange(String.valueOf(failure.getMessage()));
         (isQueued ? LOG.atDebug() : LOG.atInfo())
                 .log("node={} could not join the cluster yet, retrying: {}", self.nodeId(), failure.getMessage());
     }
