@@ -43,6 +43,9 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     /** The pause after an error, like {@code replica.fetch.backoff.ms}. Most errors end when newer metadata arrives. */
     static final long BACKOFF_MS = 200;
 
+    /** The first pause for a leader that has not learned of its election yet. */
+    private static final long MIN_BACKOFF_MS = 10;
+
     private enum State {
         IDLE,
         SYNCING,
@@ -55,6 +58,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private State state = State.IDLE;
     private int leaderId = -1;
     private int leaderEpoch = -1;
+    private long followedMs;
     private long readyAtMs;
     private @Nullable FetchPosition asked;
     private long askedMs;
@@ -246,6 +250,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         }
         leaderId = followed.leaderId();
         leaderEpoch = followed.leaderEpoch();
+        followedMs = nowMs;
         reportedSyncedOffset = Long.MAX_VALUE;
         asked = null;
         readyAtMs = nowMs;
@@ -288,11 +293,15 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     }
 
     private List<FollowerEffect> pause(long nowMs) {
+        return pause(BACKOFF_MS, nowMs);
+    }
+
+    private List<FollowerEffect> pause(long durationMs, long nowMs) {
         if (state == State.IDLE) {
             return List.of();
         }
         asked = null;
-        readyAtMs = nowMs + BACKOFF_MS;
+        readyAtMs = nowMs + durationMs;
         return settle();
     }
 
@@ -306,6 +315,10 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private List<FollowerEffect> onAnswer(FetchPosition position, FetchAnswer answer, long nowMs) {
         if (answer.error() == Errors.OFFSET_OUT_OF_RANGE) {
             return answer.logStartOffset() < 0 ? pause(nowMs) : onOutOfRange(answer, nowMs);
+        }
+        if (answer.error() == Errors.NOT_LEADER_OR_FOLLOWER || answer.error() == Errors.UNKNOWN_LEADER_EPOCH) {
+            // A follower often learns of an election just before the leader, whose producers then wait for this pause.
+            return pause(Math.clamp(nowMs - followedMs, MIN_BACKOFF_MS, BACKOFF_MS), nowMs);
         }
         if (answer.error() != Errors.NONE) {
             return pause(nowMs);

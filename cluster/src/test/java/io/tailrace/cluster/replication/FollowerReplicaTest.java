@@ -247,6 +247,19 @@ class FollowerReplicaTest {
         assertThat(follower.position(nowMs)).contains(new FetchPosition(EPOCH, 10, 4, 0));
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"NOT_LEADER_OR_FOLLOWER", "UNKNOWN_LEADER_EPOCH"})
+    void asksANewLeaderAgainSoonAndThenLessOften(Errors error) {
+        for (int epoch = EPOCH; epoch < EPOCH + 2; epoch++) {
+            step(new Followed(LEADER, epoch));
+            for (long pauseMs : new long[] {10, 10, 20, 40, 80, 160, 200, 200}) {
+                answer(FetchAnswer.refused(error));
+                assertThat(follower.readyAtMs() - nowMs).isEqualTo(pauseMs);
+                nowMs += pauseMs;
+            }
+        }
+    }
+
     @Test
     void pausesWhenNoAnswerComes() {
         follow();
