@@ -93,6 +93,16 @@ class ClusterHealthTest {
     }
 
     @Test
+    void twoSlowDisksOfFiveDoNotHideEachOther() {
+        List<Integer> nodes = List.of(1, 2, 3, 4, 5);
+        ClusterHealth health = new ClusterHealth(nodes.stream()
+                .map(node -> new NodeReport(node, 20, 0, 1, ALL, nodes, List.of(), node > 3 ? 200 : 5, List.of()))
+                .toList());
+
+        assertThat(keys(health)).containsExactlyInAnyOrder("disk-slow@4", "disk-slow@5");
+    }
+
+    @Test
     void aNodeOfAnEarlierReleaseIsUpButNotKnownToBeHealthy() {
         ClusterHealth health = health(current(1), NodeReport.ofEarlierRelease(2), current(3));
         assertThat(keys(health)).containsExactly("health-unknown@2");

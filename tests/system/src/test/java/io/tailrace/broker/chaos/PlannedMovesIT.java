@@ -79,8 +79,14 @@ class PlannedMovesIT {
 
             start(4, tailrace);
             start(5, tailrace);
-            cluster.eventually(() ->
-                    assertThat(partitions()).extracting(it -> it.leader().id()).contains(4, 5));
+            for (String topic : TOPICS) {
+                cluster.eventually(() -> {
+                    electPreferredLeaders();
+                    assertThat(ClusterProcesses.describe(admin, topic).partitions())
+                            .extracting(it -> it.leader().id())
+                            .contains(4, 5);
+                });
+            }
             awaitInSync();
             TypedLine scale = TypedLine.run(cluster.address(1), new byte[0], "scale", "3");
             assertThat(scale.code()).as(scale.complaints()).isZero();
@@ -149,12 +155,14 @@ class PlannedMovesIT {
             awaitInSync();
             awaitProgress(load);
             atRestMs.add(awaitProgress(load));
-            cluster.eventually(() -> {
-                admin.electLeaders(ElectionType.PREFERRED, null).partitions().get();
-                assertThat(partitions()).allMatch(it -> it.replicas().getFirst().equals(it.leader()));
-            });
+            cluster.eventually(this::electPreferredLeaders);
             duringElectionMs.add(awaitProgress(load));
         }
+    }
+
+    private void electPreferredLeaders() throws Exception {
+        admin.electLeaders(ElectionType.PREFERRED, null).partitions().get();
+        assertThat(partitions()).allMatch(it -> it.replicas().getFirst().equals(it.leader()));
     }
 
     /** Waits for a second's records, and returns the slowest acknowledgement since the last call. */
