@@ -15,6 +15,7 @@ import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.KeyManagerFactory;
@@ -44,6 +45,12 @@ public final class NodeTls {
     public static final long HANDSHAKE_TIMEOUT_MS = 10_000;
 
     private static final String NAME = "the cluster port";
+
+    /**
+     * The engines' texts for the alert with which the JVM cancels a handshake. A client sends it unencrypted, which BoringSSL and
+     * Java 21 report as a short record.
+     */
+    private static final List<String> CANCELLED_TEXTS = List.of("user_canceled", "BAD_PACKET_LENGTH", "AEAD cipher fragment (2)");
 
     private final Mode mode;
 
@@ -169,7 +176,7 @@ public final class NodeTls {
         for (Throwable it = failure; it != null; it = it.getCause()) {
             if (it instanceof ClosedChannelException
                     || it instanceof SslClosedEngineException
-                    || String.valueOf(it.getMessage()).contains("user_canceled")) {
+                    || CANCELLED_TEXTS.stream().anyMatch(String.valueOf(it.getMessage())::contains)) {
                 return true;
             }
         }
