@@ -25,13 +25,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** A read-only installation and restricted temporary directories, which each test mounts in a namespace of its own. */
+/** A read-only root or installation, and restricted temporary directories, which each test mounts in a namespace of its own. */
 @Tag("cluster")
 @EnabledOnOs(OS.LINUX)
 final class HardenedHostIT {
 
     private static final String READ_ONLY_INSTALLATION =
             "mount --bind . . && mount -o remount,bind,ro \"$PWD\" && cd \"$PWD\"";
+
+    /** The data get a mount of their own, which stays writable. */
+    private static final String READ_ONLY_ROOT = "mount --bind ../data ../data && mount -o remount,bind,ro /";
 
     private final String address = "localhost:" + FreePorts.one();
     private final String tlsAddress = "127.0.0.1:" + FreePorts.one();
@@ -61,8 +64,9 @@ final class HardenedHostIT {
 
     @Test
     void nativeLibrariesLoadWithoutTheTemporaryDirectory() throws Exception {
-        long pid = start("mount -t tmpfs -o noexec tmpfs ../tmp");
+        long pid = start("mount -t tmpfs -o noexec tmpfs ../tmp && " + READ_ONLY_ROOT);
 
+        assertThat(Files.readString(Path.of("/proc/" + pid + "/mounts"))).containsPattern(" / \\S+ ro\\b");
         for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
             send(codec, codec);
         }

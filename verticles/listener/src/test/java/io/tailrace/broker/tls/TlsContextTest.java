@@ -104,6 +104,16 @@ final class TlsContextTest {
 
     @ParameterizedTest
     @MethodSource("enginesAndVersions")
+    void aClientWithoutACertificateResumesItsSession(TlsEngine engine, String version) throws Exception {
+        listen(open(engine, "EC", VERSIONS, List.of()));
+        Client client = new Client("EC", version);
+
+        assertThat(List.of(client.greeting(), client.greeting())).containsOnly("anonymous");
+        assertThat(client.fullHandshakes).isOne();
+    }
+
+    @ParameterizedTest
+    @MethodSource("enginesAndVersions")
     void aSessionEndsWithTheRevocationOfItsCertificate(TlsEngine engine, String version) throws Exception {
         listen(verifying(engine, "RSA"));
         Client client = new Client("RSA", version);
