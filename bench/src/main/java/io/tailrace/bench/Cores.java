@@ -42,7 +42,7 @@ public final class Cores {
     }
 
     /** Returns the idle share of the cores between two readings of {@code /proc/stat}. I/O wait counts as idle. */
-    static double idlePercent(List<String> before, List<String> after, Set<Integer> cores) {
+    public static double idlePercent(List<String> before, List<String> after, Set<Integer> cores) {
         long idle = ticks(after, cores, 4, 5) - ticks(before, cores, 4, 5);
         // The columns after the eighth are guest time, which the user time already includes.
         long all = ticks(after, cores, 1, 8) - ticks(before, cores, 1, 8);

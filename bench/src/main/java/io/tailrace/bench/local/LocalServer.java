@@ -2,6 +2,7 @@
 package io.tailrace.bench.local;
 
 import io.tailrace.bench.Cleanup;
+import io.tailrace.bench.Cores;
 import io.tailrace.bench.ProcessStats;
 import io.tailrace.bench.StartedBroker;
 import io.tailrace.bench.Target;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -135,6 +137,11 @@ public final class LocalServer implements AutoCloseable {
     /** Returns the last lines of the process's output. */
     public String log() throws IOException {
         return OwnBrokers.lastLines(folder);
+    }
+
+    /** Returns the cores on which the process may run. */
+    public Set<Integer> cores() throws IOException {
+        return Cores.allowed(pid);
     }
 
     public ProcessStats stats() {

@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -86,6 +88,34 @@ final class Audience {
         Histogram tookNs = new Histogram(3);
         subscribers.forEach(subscriber -> tookNs.recordValue(subscriber.progressNs() - startNs));
         return tookNs;
+    }
+
+    /** Opens a WebSocket that belongs to no subscriber, and resets it. */
+    void openAndReset() throws IOException {
+        CompletableFuture<Boolean> opened = new CompletableFuture<>();
+        ClientSocket socket = new ClientSocket(poller, server.endpoint(), new ClientSocket.Listener() {
+            @Override
+            public void onOpen() {
+                opened.complete(true);
+            }
+
+            @Override
+            public void onMessage(String message) {}
+
+            @Override
+            public void onFailure(String reason) {
+                opened.completeExceptionally(new IOException(reason));
+            }
+        });
+        try {
+            socket.connect();
+            await(opened::isDone);
+        } finally {
+            socket.reset();
+        }
+        if (opened.isCompletedExceptionally()) {
+            throw failure("a WebSocket did not open: " + opened.exceptionNow().getMessage());
+        }
     }
 
     void refreshPositions() throws IOException {
@@ -195,6 +225,10 @@ final class Audience {
             throw failure("the process has ended");
         }
         return process.stats();
+    }
+
+    Set<Integer> cores() throws IOException {
+        return process.cores();
     }
 
     Measure memory(String name) throws IOException {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.bench.gateway.peers;
 
+import io.tailrace.bench.Cores;
 import io.tailrace.bench.Measure;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.HdrHistogram.Histogram;
@@ -10,6 +13,7 @@ import org.HdrHistogram.Histogram;
 record Deliveries(String name, PushServer.Use use, int clients, double ratePerS) {
 
     private static final int CLIENTS = 5_000;
+    private static final Path CPU_STATS = Path.of("/proc/stat");
 
     /** At higher rates, the backend puts several messages into a request. */
     private static final int REQUESTS_PER_S = 100;
@@ -47,16 +51,19 @@ record Deliveries(String name, PushServer.Use use, int clients, double ratePerS)
         latenciesNs.reset();
 
         TurnCost cost = new TurnCost(audience);
+        List<String> cpuBefore = Files.readAllLines(CPU_STATS);
         long startNs = System.nanoTime();
         audience.publish(batches * batchSize, batchSize, periodNs);
         audience.awaitLive();
         long tookNs = Math.max(batches * periodNs, System.nanoTime() - startNs);
+        double idlePercent = Cores.idlePercent(cpuBefore, Files.readAllLines(CPU_STATS), audience.cores());
 
         long count = latenciesNs.getTotalCount();
         List<Measure> measures = new ArrayList<>(List.of(
                 new Measure(name + ".rate", count * 1e9 / tookNs, "deliveries/s"),
                 new Measure(name + ".p50", latenciesNs.getValueAtPercentile(50) / 1e6, "ms"),
-                new Measure(name + ".p99", latenciesNs.getValueAtPercentile(99) / 1e6, "ms")));
+                new Measure(name + ".p99", latenciesNs.getValueAtPercentile(99) / 1e6, "ms"),
+ new Measure(name + ".idle_cpu", idlePercent, "%")));
         measures.addAll(cost.end(name, count, "µs/delivery"));
         return measures;
     }

@@ -22,6 +22,7 @@ import java.util.Map;
 public final class PeerBench {
 
     private static final String STORM = "storm";
+    private static final String HANDSHAKES = "handshakes";
     private static final Map<String, PeerWorkload> WORKLOADS = new LinkedHashMap<>();
 
     static {
@@ -29,6 +30,7 @@ public final class PeerBench {
         WORKLOADS.put("broadcast", Deliveries::broadcast);
         WORKLOADS.put("keyed", Deliveries::keyed);
         WORKLOADS.put(STORM, Storm::run);
+        WORKLOADS.put(HANDSHAKES, Handshakes::run);
     }
 
     private PeerBench() {}
@@ -55,6 +57,11 @@ public final class PeerBench {
 
     public static List<String> names() {
         return List.copyOf(WORKLOADS.keySet());
+    }
+
+    /** Returns the workloads that run if the user names none. */
+    public static List<String> defaults() {
+        return names().stream().filter(name -> !name.equals(HANDSHAKES)).toList();
     }
 
     /** Blocks until all workloads are done. Without JSON, it prints each table as soon as it is complete. */
