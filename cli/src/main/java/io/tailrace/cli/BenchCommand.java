@@ -194,7 +194,9 @@ public final class BenchCommand {
             call.out()
                     .println(
                             call.has("--json")
-                                    ? Report.json(result.comparison()).put("facts", brokers.facts()).encodePrettily()
+                                    ? Report.json(result.comparison())
+                                            .put("facts", brokers.facts())
+                                            .encodePrettily()
                                     : page(result, brokers.facts()));
         }
     }

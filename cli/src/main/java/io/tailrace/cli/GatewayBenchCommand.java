@@ -39,7 +39,8 @@ final class GatewayBenchCommand {
                         + " for a topic at full rate, alternating with a topic without subscribers. A missing, repeated or reordered"
                         + " record fails the run. Each client takes an open file in this process and one in the broker: see ulimit -n."
                         + " With --peer, it instead starts this build and the peers on loopback, and compares them in"
-                        + " alternating rounds of " + String.join(", ", PeerBench.defaults()) + ", or with --only of handshakes. That needs Linux.",
+                        + " alternating rounds of " + String.join(", ", PeerBench.defaults())
+                        + ", or with --only of handshakes. That needs Linux.",
                 GatewayBenchCommand::run,
                 Option.of("--http", "HOST:PORT", "the gateway (default: localhost:8080)"),
                 Option.of(
@@ -73,8 +74,14 @@ final class GatewayBenchCommand {
                         "[NAME=]SERVER",
                         "compare with this server; may be repeated: 'centrifugo:PROGRAM', 'nats:PROGRAM', 'tailrace-unsynced',"
                                 + " a folder with Tailrace, a tailrace.jar, or 'none'"),
-                Option.of("--rounds", "N", "with --peer: the measured rounds (default: 8; 6 of storm and handshakes, 3 of idle)"),
-                Option.of("--warm", "N", "with --peer: the warm-up rounds (default: 12; 2 of storm; 0 of handshakes; idle has none)"),
+                Option.of(
+                        "--rounds",
+                        "N",
+                        "with --peer: the measured rounds (default: 8; 6 of storm and handshakes, 3 of idle)"),
+                Option.of(
+                        "--warm",
+                        "N",
+                        "with --peer: the warm-up rounds (default: 12; 2 of storm; 0 of handshakes; idle has none)"),
                 Option.of("--broadcasts", "N", "with --peer: messages a second in broadcast (default: 8)"),
                 Option.of(
                         "-o --option", "KEY=VALUE", "with --peer: a setting for every Tailrace node; may be repeated"),

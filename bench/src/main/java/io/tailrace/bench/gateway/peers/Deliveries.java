@@ -63,7 +63,7 @@ record Deliveries(String name, PushServer.Use use, int clients, double ratePerS)
                 new Measure(name + ".rate", count * 1e9 / tookNs, "deliveries/s"),
                 new Measure(name + ".p50", latenciesNs.getValueAtPercentile(50) / 1e6, "ms"),
                 new Measure(name + ".p99", latenciesNs.getValueAtPercentile(99) / 1e6, "ms"),
- new Measure(name + ".idle_cpu", idlePercent, "%")));
+                new Measure(name + ".idle_cpu", idlePercent, "%")));
         measures.addAll(cost.end(name, count, "µs/delivery"));
         return measures;
     }

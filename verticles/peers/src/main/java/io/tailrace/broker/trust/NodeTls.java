@@ -50,7 +50,8 @@ public final class NodeTls {
      * The engines' texts for the alert with which the JVM cancels a handshake. A client sends it unencrypted, which BoringSSL and
      * Java 21 report as a short record.
      */
-    private static final List<String> CANCELLED_TEXTS = List.of("user_canceled", "BAD_PACKET_LENGTH", "AEAD cipher fragment (2)");
+    private static final List<String> CANCELLED_TEXTS =
+            List.of("user_canceled", "BAD_PACKET_LENGTH", "AEAD cipher fragment (2)");
 
     private final Mode mode;
 
