@@ -226,11 +226,14 @@ final class TableLane {
 
     /** Discards a table. Its readers get the snapshot of a new one, or an error. */
     void rebuild(TableHost host) {
-        if (hosts.remove(host.source(), host)) {
+        if (host.equals(hosts.get(host.source()))) {
+            List<TableReader> readers = host.close();
+            reportRowBytes();
+            hosts.remove(host.source());
             if (host.table().pruning().hasFailed()) {
                 hosts.put(host.source(), newHost(host.source(), host.topic(), false));
             }
-            host.close().forEach(this::place);
+            readers.forEach(this::place);
             reportRowBytes();
         }
     }
@@ -261,11 +264,16 @@ final class TableLane {
 
     private void dropUnused(TableHost host, long sinceMs) {
         host.table().dropUnused(sinceMs);
+        reportRowBytes();
         if (host.isEmpty()) {
             rebuild(host);
         }
     }
 
+    /**
+     * Freed rows must be reported while their table still has its place in the {@link #usages}. Otherwise another lane
+     * would evict a table of its own for them.
+     */
     private void reportRowBytes() {
         node.rowBytes.addAndGet(memory.rowBytes - reportedRowBytes);
         reportedRowBytes = memory.rowBytes;
@@ -275,7 +283,8 @@ final class TableLane {
         for (reportRowBytes(); isOverLimit(); reportRowBytes()) {
             hosts.values().forEach(TableHost::updateUsage);
             TableHost.Usage victim = node.nextToEvict().orElse(null);
-            if (victim == null) {
+            // Another lane may have evicted the right table since the last check.
+            if (victim == null || !isOverLimit()) {
                 break;
             }
             TableLane owner = victim.host().lane();

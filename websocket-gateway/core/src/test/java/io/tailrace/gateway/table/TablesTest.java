@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -137,6 +138,26 @@ final class TablesTest {
         assertThat(small.until("mine")).doesNotContain("reset");
     }
 
+    /** Tables of keys have another lane than those of a whole topic. */
+    @Test
+    void anEvictedTableDoesNotCountWhileItsClientsAreEnded() throws Exception {
+        for (int i = 0; i < 30; i++) {
+            log.append("other" + i, "x".repeat(10_000));
+        }
+        Client small = new Client("{\"key\":\"mine\"}");
+        small.next();
+        Client all = new Client("{}", new Semaphore(0));
+        try {
+            assertThat(all.next()).startsWith("LIMIT");
+            for (String value : List.of("first", "second")) {
+                log.append("mine", value);
+                assertThat(small.next()).contains(value);
+            }
+        } finally {
+            all.afterError.release();
+        }
+    }
+
     @Test
     void aFilterOnValuesNeedsNoMemoryForTheOtherKeys() throws Exception {
         log.append("mine", "{\"open\":true}");
@@ -150,9 +171,16 @@ final class TablesTest {
     private final class Client implements TableReader.Listener {
         private final BlockingQueue<String> results = new LinkedBlockingQueue<>();
         private final TableReader reader;
+        private final Semaphore afterError;
         private volatile TableReader.Bookmark bookmark = new TableReader.Bookmark("");
 
         Client(String filter) {
+            this(filter, new Semaphore(1));
+        }
+
+        /** @param afterError blocks the table's lane until it has a permit */
+        Client(String filter, Semaphore afterError) {
+            this.afterError = afterError;
             reader = tables.open(
                     Uuid.ONE_UUID, Partitions.ALL, new View(Encoding.JSON_FRAME, ClientFrames.filter(filter)), this);
         }
@@ -176,6 +204,7 @@ final class TablesTest {
         @Override
         public void onError(ErrorCode code, String text) {
             results.add(code + " " + text);
+            afterError.acquireUninterruptibly();
         }
     }
 }
