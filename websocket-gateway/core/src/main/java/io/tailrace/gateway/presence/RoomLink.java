@@ -84,6 +84,10 @@ final class RoomLink {
     boolean accept(RoomMessage message, long nowMs) {
         isLegacy = false;
         retryMs = nowMs;
+        if (!isInFlight && announcements.isEmpty()) {
+            // Without rooms, this node does not repeat a failed message, so no reply would show that the other is back.
+            unansweredSinceMs = NEVER;
+        }
         if (message.session() > session && message.sequence() == 0) {
             begin(message.session(), nowMs);
         }

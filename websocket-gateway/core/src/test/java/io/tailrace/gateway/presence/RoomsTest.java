@@ -91,6 +91,22 @@ final class RoomsTest {
         assertThat(three.lists.get(ROOM).members()).containsExactly(before);
     }
 
+    /** A node registers before its gateway starts, so the other nodes greet it in vain. */
+    @Test
+    void theFirstListWaitsForANodeThatHasStartedLate() {
+        SimulatedRooms pair = new SimulatedRooms(new Random(1), 1);
+        pair.setFenced(2, false);
+        pair.pass(Rooms.REPLY_MS + 500);
+        pair.start(2);
+        pair.pass(500);
+
+        pair.onList = (node, room) -> assertThat(node.ids(room)).containsExactly("a0");
+        pair.nodes.get(2).run(it -> it.enter(member("a0")));
+        pair.nodes.get(1).watch(ROOM, Detail.MEMBERS);
+        pair.pass(500);
+        assertThat(pair.nodes.get(1).lists).containsKey(ROOM);
+    }
+
     @Test
     void aFencedNodeThatRespondsKeepsItsMembers() {
         enter(one, "a", 1);
