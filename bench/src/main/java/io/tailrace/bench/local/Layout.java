@@ -36,11 +36,11 @@ record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
 
     /**
      * The lowest port to assign to a node. The range lies below the ephemeral ports, because an outgoing connection
-     * could take one of those before the node starts.
+     * could take one of those before the node starts. It lies above the ports that tests reserve.
      */
-    private static final int MIN_PORT = 10_000;
+    private static final int MIN_PORT = 30_000;
 
-    private static final int MAX_PORT = 32_000;
+    private static final int MAX_PORT = 32_765;
 
     /**
      * Picks a block of free ports for each node of a cluster.

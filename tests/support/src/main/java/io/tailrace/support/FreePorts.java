@@ -18,10 +18,13 @@ import java.util.stream.IntStream;
  */
 public final class FreePorts {
 
-    /** Modules that run at the same time have ranges of their own. */
-    private static final int FIRST = Integer.getInteger("tailrace.test.first.port", 20_000);
+    /**
+     * Modules that run at the same time have ranges of their own. {@code tailrace warm-up} takes the first free ports from
+     * 20,000, and {@code tailrace bench} any from 30,000.
+     */
+    private static final int FIRST = Integer.getInteger("tailrace.test.first.port", 20_100);
 
-    private static final int RANGE = 10_000;
+    private static final int RANGE = 9_900;
     private static final Random RANDOM = new Random(System.nanoTime());
     private static final Set<Integer> GIVEN = new HashSet<>();
 
