@@ -2,10 +2,12 @@
 package io.tailrace.broker;
 
 import static io.tailrace.support.Eventually.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Http;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -289,6 +291,13 @@ public final class ClusterProcesses implements AutoCloseable {
         } catch (RuntimeException | AssertionError e) {
             throw new AssertionError(outputs(), e);
         }
+    }
+
+    /** Waits until the node with this HTTP port is ready. The cluster lists a node before it opens that port. */
+    public void awaitHttp(int port) {
+        eventually(() -> assertThat(
+                        Http.get("http://127.0.0.1:" + port + "/readyz").statusCode())
+                .isEqualTo(200));
     }
 
     /** Returns all lines of the node's output. */

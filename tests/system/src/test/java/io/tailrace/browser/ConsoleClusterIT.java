@@ -102,6 +102,7 @@ final class ConsoleClusterIT {
                     new NewTopic("counted", Map.of(0, List.of(1, 2, 3))));
         }
         write();
+        PORTS.values().forEach(cluster::awaitHttp);
     }
 
     /** Only the first one, which has the console, admits all users. */

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.StockClients;
+import io.tailrace.support.Eventually;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -25,7 +26,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.header.Header;
-import org.awaitility.Awaitility;
 
 /** Offers Kafka's stock clients to the page's model over HTTP, so that the expected views do not come from the gateway under test. */
 final class ModelBackend implements AutoCloseable {
@@ -139,7 +139,7 @@ final class ModelBackend implements AutoCloseable {
         }
         // The markers follow the response, and the writes have settled only after them.
         TransactionState complete = commits ? TransactionState.COMPLETE_COMMIT : TransactionState.COMPLETE_ABORT;
-        Awaitility.await()
+        Eventually.await()
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> admin.describeTransactions(List.of(topic))
                                 .description(topic)

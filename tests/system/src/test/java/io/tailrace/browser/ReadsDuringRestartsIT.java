@@ -87,6 +87,7 @@ final class ReadsDuringRestartsIT {
                 createTopics(admin, new NewTopic("t", 3, (short) 3).configs(Map.of("min.insync.replicas", "2")));
             }
             write(nodes);
+            nodes.awaitHttp(httpPorts.getFirst());
             browser.open("http://localhost:" + httpPorts.getFirst() + "/client.js");
             List<Thread> readers = startReaders(nodes, browser);
             try {

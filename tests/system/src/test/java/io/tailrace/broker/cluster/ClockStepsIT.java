@@ -202,6 +202,7 @@ final class ClockStepsIT {
             members.getLast().subscribe(List.of("events"));
         }
         for (int port : httpPorts) {
+            cluster.awaitHttp(port);
             Socket page = Socket.open(Http.CLIENT, URI.create("ws://127.0.0.1:" + port + "/v1/socket"));
             pages.add(page);
             page.send("{\"type\":\"hello\"}");

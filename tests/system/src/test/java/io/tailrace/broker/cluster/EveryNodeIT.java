@@ -114,9 +114,15 @@ class EveryNodeIT {
             cluster.eventually(
                     () -> assertThat(get(admin.describeTransactions(List.of(id)).all()))
                             .hasSize(1));
+            List<TopicPartitionInfo> partitions = ClusterProcesses.describe(admin, Topic.TRANSACTION_STATE_TOPIC_NAME)
+                    .partitions();
+            int index = Utils.abs(id.hashCode()) % partitions.size();
+            // The order is read only once, because a node may lag a whole move behind.
+            List<Integer> replicas = new ArrayList<>(ids(partitions.get(index).replicas()));
             int moves = 0;
             while (!wrong.isDone()) {
-                moveCoordinator(admin, id);
+                Collections.rotate(replicas, 1);
+                moveCoordinator(admin, index, replicas);
                 moves++;
             }
             assertThat(wrong.get()).isZero();
@@ -133,14 +139,8 @@ class EveryNodeIT {
         }
     }
 
-    private static void moveCoordinator(Admin admin, String transactionalId) throws Exception {
-        List<TopicPartitionInfo> partitions = ClusterProcesses.describe(admin, Topic.TRANSACTION_STATE_TOPIC_NAME)
-                .partitions();
-        int index = Utils.abs(transactionalId.hashCode()) % partitions.size();
+    private static void moveCoordinator(Admin admin, int index, List<Integer> turned) throws Exception {
         TopicPartition partition = new TopicPartition(Topic.TRANSACTION_STATE_TOPIC_NAME, index);
-        List<Integer> turned = new ArrayList<>(
-                partitions.get(index).replicas().stream().map(Node::id).toList());
-        Collections.rotate(turned, 1);
         get(admin.alterPartitionReassignments(Map.of(partition, Optional.of(new NewPartitionReassignment(turned))))
                 .all());
         cluster.eventually(

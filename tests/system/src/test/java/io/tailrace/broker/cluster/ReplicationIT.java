@@ -120,7 +120,8 @@ class ReplicationIT {
                 int leader = partition(admin).leader().id();
                 cluster.kill(leader);
                 progress(acknowledged);
-                assertThat(partition(admin).leader().id()).isNotEqualTo(leader);
+                cluster.eventually(
+                        () -> assertThat(partition(admin).leader().id()).isNotEqualTo(leader));
                 start(leader);
             }
             cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
@@ -155,7 +156,7 @@ class ReplicationIT {
             sendLarge(producer, sent);
             cluster.kill(syncing);
             sendLarge(producer, sent);
-            assertThat(partition(admin).isr()).hasSize(2);
+            cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(2));
             start(syncing);
             cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
             sendLarge(producer, sent);

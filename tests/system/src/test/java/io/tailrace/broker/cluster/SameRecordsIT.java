@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -254,8 +255,12 @@ final class SameRecordsIT {
     private static boolean has(int node, String topic, String text) throws IOException {
         try (Stream<Path> files = Files.list(dir.resolve("node" + node).resolve(topic + "-0"))) {
             for (Path file : files.filter(it -> it.toString().endsWith(".log")).toList()) {
-                if (new String(Files.readAllBytes(file), UTF_8).contains(text)) {
-                    return true;
+                try {
+                    if (new String(Files.readAllBytes(file), UTF_8).contains(text)) {
+                        return true;
+                    }
+                } catch (NoSuchFileException replacedByTheCleaner) {
+                    return has(node, topic, text);
                 }
             }
             return false;

@@ -20,7 +20,7 @@ final class GetCommandIT {
     @ValueSource(booleans = {true, false})
     void printsTheNewestValueOfAKey(boolean reportsHttpPort, @TempDir Path dir) {
         try (BrokerFixture node = BrokerFixture.start(dir, "http.port", reportsHttpPort ? "" + FreePorts.one() : "0")) {
-            node.topic("prices", 2);
+            node.topic("prices", 2, "retention.ms", "-1");
             try (KafkaProducer<byte[], byte[]> producer = node.producer()) {
                 producer.send(record(0, 5, "a/b+ü", "old"));
                 ProducerRecord<byte[], byte[]> newest = record(0, 7, "a/b+ü", "new");

@@ -54,6 +54,7 @@ final class StreamKillsIT {
 
     private static final int KILLS = Integer.getInteger("tailrace.streams.kills", 3);
     private static final int SERVICES = 5;
+    private static final int WRITERS = 20;
     private static final String TOPIC = "streams";
     private static final String END = "-1";
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -104,6 +105,9 @@ final class StreamKillsIT {
                 cluster.eventually(TIMEOUT, () -> new StreamClient(ports[leader - 1]).send("HEAD", "js"));
             }
             awaitProgress(cluster, admin);
+            // So far, each attempt of a page may have met a kill.
+            cluster.eventually(
+                    TIMEOUT, () -> assertThat(writers(acknowledgedUpdates())).hasSize(WRITERS));
             stopClients(racing);
 
             Map<String, List<String>> stored = consume(cluster);
@@ -208,13 +212,20 @@ final class StreamKillsIT {
         for (int i = 0; i < stored.size(); i++) {
             assertThat(new JsonObject(stored.get(i)).getLong("count")).isEqualTo(i + 1);
         }
-        List<String> acked =
-                Stream.concat(counted.stream(), lines("js", "counted").stream()).toList();
+        List<String> acked = acknowledgedUpdates();
         assertThat(stored.stream().map(StreamKillsIT::describe).toList())
                 .containsAll(acked)
                 .hasSizeBetween(
                         acked.size(), acked.size() + lines("js", "unknown").size());
-        assertThat(acked.stream().map(it -> it.split(" ", 2)[0]).distinct()).hasSize(20);
+        assertThat(writers(acked)).hasSize(WRITERS);
+    }
+
+    private List<String> acknowledgedUpdates() throws IOException {
+        return Stream.concat(counted.stream(), lines("js", "counted").stream()).toList();
+    }
+
+    private static Stream<String> writers(List<String> updates) {
+        return updates.stream().map(it -> it.split(" ", 2)[0]).distinct();
     }
 
     private static String describe(String update) {

@@ -4,9 +4,9 @@ package io.tailrace.broker.durable;
 import static io.tailrace.broker.durable.StreamClient.JSON;
 import static io.tailrace.broker.durable.StreamClient.TEXT;
 import static io.tailrace.broker.durable.StreamClient.offset;
+import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.StockClients;

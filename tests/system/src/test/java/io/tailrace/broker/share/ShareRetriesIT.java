@@ -102,7 +102,7 @@ class ShareRetriesIT {
 
     @Test
     void rejectedAndExhaustedRecordsGoToTheDeadLettersOnce() throws Exception {
-        node.topic("bills", 1);
+        node.topic("bills", 1, "retention.ms", "-1");
         deadLetterTopic("dlq.bills", 1);
         clients.configure("billing", "errors.deadletterqueue.topic.name", "dlq.bills");
         clients.configure("billing", "errors.deadletterqueue.copy.record.enable", "true");

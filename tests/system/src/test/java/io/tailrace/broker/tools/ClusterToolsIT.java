@@ -118,12 +118,15 @@ class ClusterToolsIT {
                     .contains("The inter-broker throttle limit was set to " + rate + " B/s")
                     .contains("Successfully started partition reassignment for moving-0");
             long startedNanos = System.nanoTime();
-            assertThat(config(ConfigResource.Type.BROKER, "1", "leader.replication.throttled.rate"))
-                    .isEqualTo("" + rate);
-            assertThat(config(ConfigResource.Type.BROKER, "4", "follower.replication.throttled.rate"))
-                    .isEqualTo("" + rate);
-            assertThat(config(ConfigResource.Type.TOPIC, "moving", "follower.replication.throttled.replicas"))
-                    .isEqualTo("0:3,0:4");
+            // The tool has waited only for the nodes that it asked.
+            cluster.eventually(() -> {
+                assertThat(config(ConfigResource.Type.BROKER, "1", "leader.replication.throttled.rate"))
+                        .isEqualTo("" + rate);
+                assertThat(config(ConfigResource.Type.BROKER, "4", "follower.replication.throttled.rate"))
+                        .isEqualTo("" + rate);
+                assertThat(config(ConfigResource.Type.TOPIC, "moving", "follower.replication.throttled.replicas"))
+                        .isEqualTo("0:3,0:4");
+            });
             producer.send(new ProducerRecord<>("moving", new byte[1_000])).get(60, TimeUnit.SECONDS);
             cluster.eventually(() -> assertThat(ok("kafka-reassign-partitions", with(reassign, "--verify")))
                     .contains("Reassignment of partition moving-0 is completed.")
@@ -133,11 +136,13 @@ class ClusterToolsIT {
             assertThat(System.nanoTime() - startedNanos)
                     .as("a move that the throttle did not hold back takes a moment")
                     .isGreaterThan((long) (leastSeconds / 2 * 1e9));
-            assertThat(replicas("moving")).containsExactly(3, 4);
-            assertThat(config(ConfigResource.Type.BROKER, "1", "leader.replication.throttled.rate"))
-                    .isNull();
-            assertThat(config(ConfigResource.Type.TOPIC, "moving", "follower.replication.throttled.replicas"))
-                    .isEmpty();
+            cluster.eventually(() -> {
+                assertThat(replicas("moving")).containsExactly(3, 4);
+                assertThat(config(ConfigResource.Type.BROKER, "1", "leader.replication.throttled.rate"))
+                        .isNull();
+                assertThat(config(ConfigResource.Type.TOPIC, "moving", "follower.replication.throttled.replicas"))
+                        .isEmpty();
+            });
         }
     }
 

@@ -98,7 +98,8 @@ class ClusterTransactionsIT {
                 }
             }
             copier.end();
-            assertEachOnceAndInOrder();
+            // The markers of the last transaction follow its response.
+            cluster.eventually(this::assertEachOnceAndInOrder);
         } catch (AssertionError e) {
             throw new AssertionError(cluster.outputs(), e);
         }
