@@ -3,7 +3,6 @@ package io.tailrace.broker.partitions;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The partitions that a shard replicates from one leader. A partition whose next fetch has not been sent yet is kept in
@@ -15,31 +14,33 @@ final class FollowedPartitions {
     private final Set<HostedPartition> unsent = new LinkedHashSet<>();
     private int sent;
 
-    /**
-     * Records which leader a partition follows, and whether its fetch has been sent to that leader.
-     *
-     * @param to the partitions of that leader; null if the partition follows none
-     */
-    static void place(HostedPartition partition, @Nullable FollowedPartitions to, boolean isPositionSent) {
-        FollowedPartitions from = partition.copies();
-        if (from == to && (to == null || partition.isPositionSent() == isPositionSent)) {
+    // All partitions share these, so that a change of state allocates no new one.
+    private final FollowerFetch unsentFetch = new FollowerFetch.Unsent(this);
+    private final FollowerFetch sentFetch = new FollowerFetch.Sent(this);
+
+    /** Returns the state of a partition that fetches from this leader. */
+    FollowerFetch fetch(boolean isSent) {
+        return isSent ? sentFetch : unsentFetch;
+    }
+
+    /** Records which leader a partition follows, and whether its fetch has been sent to that leader. */
+    @SuppressWarnings("ReferenceEquality") // each state has one instance
+    static void place(HostedPartition partition, FollowerFetch to) {
+        FollowerFetch from = partition.fetch();
+        if (from == to) {
             return;
         }
-        if (from != null) {
-            if (partition.isPositionSent()) {
-                from.sent--;
-            } else {
-                from.unsent.remove(partition);
-            }
+        if (from instanceof FollowerFetch.Sent it) {
+            it.group().sent--;
+        } else if (from instanceof FollowerFetch.Unsent it) {
+            it.group().unsent.remove(partition);
         }
-        if (to != null) {
-            if (isPositionSent) {
-                to.sent++;
-            } else {
-                to.unsent.add(partition);
-            }
+        if (to instanceof FollowerFetch.Sent it) {
+            it.group().sent++;
+        } else if (to instanceof FollowerFetch.Unsent it) {
+            it.group().unsent.add(partition);
         }
-        partition.copies(to, isPositionSent);
+        partition.fetch(to);
     }
 
     /** Returns the partitions whose next fetch has not been sent to the leader yet, in insertion order. */

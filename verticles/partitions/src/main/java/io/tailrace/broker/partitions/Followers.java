@@ -151,7 +151,7 @@ final class Followers {
     void step(HostedPartition partition, FollowerEvent event, long nowMs) {
         FollowerReplica follower = partition.follower();
         if (!partition.log().isOnline()) {
-            FollowedPartitions.place(partition, null, false);
+            FollowedPartitions.place(partition, FollowerFetch.NONE);
             window.forget(follower);
             return;
         }
@@ -182,7 +182,7 @@ final class Followers {
             }
         } finally {
             FollowedPartitions.place(
-                    partition, follower.isFollowing() ? copies(follower.leaderId()) : null, follower.isAsking());
+                    partition, follower.isFollowing() ? copies(follower.leaderId()).fetch(follower.isAsking()) : FollowerFetch.NONE);
             if (!follower.isFollowing()) {
                 refusals.remove(partition.key());
             }

@@ -59,25 +59,18 @@ final class HostedPartition implements Coverage.Placement {
     /** The last stable offset at the last call of {@link #stableOffsetMoved}. */
     private long stableOffset = -1;
 
-    /**
-     * The group of partitions that this shard replicates from the same leader, or null if this replica is not a
-     * follower. Maintained by {@link FollowedPartitions}.
-     */
-    private @Nullable FollowedPartitions copies;
-
-    /** True while this follower's fetch has been sent to the leader and has not been answered. */
-    private boolean positionSent;
+    /** Maintained by {@link FollowedPartitions}. */
+    private FollowerFetch fetch = FollowerFetch.NONE;
 
     /** True while batches fetched from the leader are appended in memory, but not yet written to the log file. */
     private boolean copying;
 
-    private boolean corrupt;
+    private Corruption corruption;
 
     /** Null until the log is corrupt. */
     private @Nullable CorruptLogHold hold;
 
     private boolean hasNewLog;
-    private boolean recopying;
     private boolean mirrored;
     private boolean hasStreams;
     private boolean wasInSync;
@@ -119,7 +112,7 @@ final class HostedPartition implements Coverage.Placement {
         this.mirrored = ImportState.follows(topic);
         this.hasStreams = StreamTopics.isEnabled(topic.configs());
         this.nodeId = nodeId;
-        this.recopying = recopying;
+        this.corruption = recopying ? Corruption.RECOPYING : Corruption.NONE;
         // Only committed records are deleted, but removed segments may have held others.
         // The first call recovers the log.
         this.highWatermark = new HighWatermark(Math.min(log.logStartOffset(), log.orderedStartOffset()));
@@ -156,13 +149,13 @@ final class HostedPartition implements Coverage.Placement {
 
     /** Marks the log as corrupt. */
     void foundCorrupt() {
-        corrupt = true;
+        corruption = corruption.onFound();
     }
 
     /** Returns true if a read or the loading of the log has found corruption. */
     boolean isCorrupt() {
         // A tiered log is replaced only for a better one, and a leader's start shows whether there is one.
-        return corrupt
+        return corruption.isFound()
                 || log.isCorrupt()
                 || (coverage.lacksRecords() && (remote == null || follower.leaderLogStart() >= 0));
     }
@@ -170,7 +163,7 @@ final class HostedPartition implements Coverage.Placement {
     /** Marks the log as corrupt, because segments are missing that end at this offset. */
     void foundHole(long endOffset) {
         coverage.foundHole(endOffset);
-        corrupt = true;
+        foundCorrupt();
     }
 
     /** Call this just before this replica begins to lead. */
@@ -209,8 +202,10 @@ final class HostedPartition implements Coverage.Placement {
      * replica rejoins the ISR.
      */
     boolean isRecopying() {
-        recopying &= !image().isr().contains(nodeId);
-        return recopying;
+        if (image().isr().contains(nodeId)) {
+corruption = corruption.onInSync();
+}
+return corruption.isRecopying();
     }
 
     /**
@@ -371,21 +366,15 @@ final class HostedPartition implements Coverage.Placement {
                 && readers.size() == 0
                 && leader.highWatermark() == log.nextOffset()
                 && log.isOnline()
-                && !corrupt;
+                && !corruption.isFound();
     }
 
-    @Nullable
-    FollowedPartitions copies() {
-        return copies;
-    }
+FollowerFetch fetch() {
+return fetch;
+}
 
-    boolean isPositionSent() {
-        return positionSent;
-    }
-
-    void copies(@Nullable FollowedPartitions now, boolean isPositionSent) {
-        copies = now;
-        positionSent = isPositionSent;
+void fetch(FollowerFetch now) {
+fetch = now;
     }
 
     void copied(int bytes) {
@@ -467,5 +456,21 @@ final class HostedPartition implements Coverage.Placement {
             atEnd = Read.Result.nothing(highWatermark, stable, start, committed);
         }
         return atEnd;
+    }
+
+    /** Asserts what holds between two tasks of the shard. Returns true, so that it can be called under {@code assert}. */
+    boolean checkInvariants() {
+        if (fetch instanceof FollowerFetch.None) {
+            assert !follower.isFollowing() || !log.isOnline() : key + " follows a leader, but will never fetch";
+        } else {
+            assert follower.isFollowing() && !leader.isLeading() : key + " fetches, but is not a follower";
+            assert follower.isAsking() == (fetch instanceof FollowerFetch.Sent) : key + " is " + fetch + ", but the follower awaits " + follower.asked();
+        }
+        if (fetch instanceof FollowerFetch.Unsent it) {
+            assert it.group().unsent().contains(this) : key + " is missing from the next fetch";
+        }
+        assert !copying || touched : key + " has fetched batches that no turn will write";
+        assert visibleBytes <= appendedBytes : key + " has more readable bytes than were appended";
+        return true;
     }
 }

@@ -236,6 +236,8 @@ final class Shard implements ReadPipeline.Host {
         moves.step();
         failures.check(partitions);
         assert checkInvariants();
+        // A shard can have too many partitions to check them after each task.
+        assert partitions.all().stream().allMatch(HostedPartition::checkInvariants);
     }
 
     /** Returns the time of the steady clock, and passes the wall clock to the logs, which need it for timestamps. */

@@ -2,7 +2,9 @@
 package io.tailrace.broker.partitions;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
@@ -158,6 +160,24 @@ class HostedPartitionTest {
                             RemoteReads.Downloads.NONE);
 
             assertThat(reply.results().getFirst().error()).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
+        }
+    }
+
+    @Test
+    void theInvariantsFindAFollowerThatNoFetcherKnows() {
+        TestController controller = new TestController();
+        controller.join(1, Uuid.randomUuid());
+        TopicImage topic = controller.createTopic("followed", List.of(1), 1);
+        PartitionKey key = PartitionKey.of(topic, 0);
+        try (ShardLog shard = open()) {
+            PartitionLog log = shard.create(key.topicPartition(), key.topicId(), LogConfig.DEFAULT, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 2, 30_000, false, 0);
+            partition.follower().step(new FollowerEvent.Followed(1, 0), 0);
+            assertThatThrownBy(partition::checkInvariants).hasMessageContaining("will never fetch");
+
+            FollowedPartitions.place(partition, new FollowedPartitions().fetch(false));
+
+            assertThat(partition.checkInvariants()).isTrue();
         }
     }
 
