@@ -290,7 +290,7 @@ public final class Handshakes {
 
     /** Rejects the handshake and closes the connection, which the client opened only for this request. */
     private static void refuse(HttpServerRequest request, int status, String text) {
-        request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+        Answers.closeAfter(request);
         Answers.text(request.response(), status, text);
     }
 
