@@ -11,6 +11,7 @@ import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.time.ThreadShortage;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.TopicKey;
 import io.tailrace.gateway.http.NotReadyException;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.protocol.health.HealthProtocol;
@@ -204,9 +205,7 @@ final class HealthDeployment implements HealthSources {
 
     @Override
     public int minInSync() {
-        return metadata.setting("min.insync.replicas")
-                .map(String::strip)
-                .map(Integer::parseInt)
-                .orElse(1);
+        TopicKey<Integer> key = TopicKey.MIN_IN_SYNC;
+        return metadata.setting(key.name()).map(key::parse).orElse(key.fallback());
     }
 }

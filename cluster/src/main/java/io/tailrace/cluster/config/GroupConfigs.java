@@ -169,19 +169,32 @@ public final class GroupConfigs {
 
     /** Returns a share group's dead-letter topic, or an empty string. */
     public static String deadLetterTopic(Map<String, String> configs) {
-        return configs.getOrDefault(DEAD_LETTER_TOPIC_CONFIG, "").trim();
+        return text(configs, DEAD_LETTER_TOPIC_CONFIG);
     }
 
     /** Returns true if dead letters keep key, value and headers. */
     public static boolean copiesDeadLetters(Map<String, String> configs) {
-        return "true"
-                .equalsIgnoreCase(
-                        configs.getOrDefault(DEAD_LETTER_COPY_CONFIG, "").trim());
+        return "true".equalsIgnoreCase(text(configs, DEAD_LETTER_COPY_CONFIG));
     }
 
     /** Returns true if records of one key are delivered one after the other. */
     public static boolean sharesByKey(Map<String, String> configs) {
-        return BY_KEY.equals(configs.get(SHARE_ORDER_CONFIG));
+        return BY_KEY.equals(text(configs, SHARE_ORDER_CONFIG));
+    }
+
+    /** Returns true if a share group skips aborted records, and waits for open transactions. */
+    public static boolean sharesOnlyCommitted(Map<String, String> configs) {
+        return "read_committed".equals(text(configs, SHARE_ISOLATION_LEVEL_CONFIG));
+    }
+
+    /** Returns true if the members of a share group may renew their locks. */
+    public static boolean allowsRenewal(Map<String, String> configs) {
+        return !"false".equalsIgnoreCase(text(configs, SHARE_RENEW_ACKNOWLEDGE_ENABLE_CONFIG));
+    }
+
+    /** Returns a value without the spaces that its validation has ignored, or an empty string. */
+    private static String text(Map<String, String> configs, String name) {
+        return configs.getOrDefault(name, "").trim();
     }
 
     private static void defineStreams(ConfigSchema.Builder group) {
@@ -271,7 +284,7 @@ public final class GroupConfigs {
      * @return empty for {@code earliest} and {@code latest}
      */
     public static Optional<Duration> shareReset(Map<String, String> configs) {
-        String value = configs.getOrDefault(SHARE_AUTO_OFFSET_RESET_CONFIG, "");
+        String value = text(configs, SHARE_AUTO_OFFSET_RESET_CONFIG);
         return value.toLowerCase(Locale.ROOT).startsWith(BY_DURATION)
                 ? Optional.of(Duration.parse(value.substring(BY_DURATION.length())))
                 : Optional.empty();
@@ -279,7 +292,7 @@ public final class GroupConfigs {
 
     /** Returns true if a share group's {@code share.auto.offset.reset} is {@code earliest}. */
     public static boolean sharesFromEarliest(Map<String, String> configs) {
-        return configs.getOrDefault(SHARE_AUTO_OFFSET_RESET_CONFIG, "").equalsIgnoreCase("earliest");
+        return text(configs, SHARE_AUTO_OFFSET_RESET_CONFIG).equalsIgnoreCase("earliest");
     }
 
     private static boolean isResetStrategy(String value) {

@@ -3,6 +3,7 @@ package io.tailrace.cluster.config;
 
 import static org.apache.kafka.common.config.ConfigDef.Importance.MEDIUM;
 
+import io.tailrace.cluster.metadata.TopicKey;
 import java.util.Map;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.LambdaValidator;
@@ -44,12 +45,15 @@ public enum SchemaSettings {
     private static final String STRATEGIES = "TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy";
 
     private final String part;
-    private final String validation;
+
+    @SuppressWarnings("ImmutableEnumChecker") // the key's parser has no state
+    private final TopicKey<Boolean> validation;
+
     private final String strategy;
 
     SchemaSettings(String part) {
         this.part = part;
-        this.validation = "confluent." + part + ".schema.validation";
+        this.validation = TopicKey.flag("confluent." + part + ".schema.validation", false);
         this.strategy = "confluent." + part + ".subject.name.strategy";
     }
 
@@ -60,12 +64,11 @@ public enum SchemaSettings {
 
     /** Returns the name of the setting that turns validation on. */
     public String validation() {
-        return validation;
+        return validation.name();
     }
 
     public boolean validates(Map<String, String> configs) {
-        String value = configs.get(validation);
-        return value != null && Boolean.parseBoolean(value.strip());
+        return validation.of(configs);
     }
 
     public Strategy strategy(Map<String, String> configs) {
@@ -82,9 +85,9 @@ public enum SchemaSettings {
         ConfigDef all = new ConfigDef(others);
         for (SchemaSettings it : values()) {
             all.defineInternal(
-                    it.validation,
+                    it.validation.name(),
                     ConfigDef.Type.BOOLEAN,
-                    false,
+                    it.validation.fallback(),
                     null,
                     MEDIUM,
                     "Whether records are rejected unless their " + it.part

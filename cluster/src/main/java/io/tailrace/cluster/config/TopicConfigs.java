@@ -19,6 +19,7 @@ import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Recall;
+import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.log.LogConfig;
@@ -116,8 +117,7 @@ public final class TopicConfigs {
             // The empty record that closes a stream must not replace its last message.
             return config.withCompaction(Superseding.ALL_BUT_EMPTY);
         }
-        boolean isTiered = Boolean.parseBoolean(
-                overrides.getOrDefault(REMOTE_LOG_STORAGE_ENABLE_CONFIG, "").strip());
+        boolean isTiered = RemoteImage.isEnabled(overrides);
         return StreamTopics.isVersion2(overrides) && !isTiered ? config.withCompaction(Superseding.TOMBSTONES) : config;
     }
 

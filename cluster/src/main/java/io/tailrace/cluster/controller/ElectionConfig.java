@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.metadata.TopicKey;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -53,8 +54,8 @@ final class ElectionConfig {
     Leadership.Rules of(TopicImage topic, ClusterImage image) {
         return new Leadership.Rules(
                 node -> BrokerChanges.isActive(node, image),
-                Integer.parseInt(value(topic, image, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1")),
-                Boolean.parseBoolean(value(topic, image, TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "false")),
+                value(topic, image, TopicKey.MIN_IN_SYNC),
+                value(topic, image, TopicKey.UNCLEAN_ELECTION),
                 LeaderRacks.of(topic.configs(), image),
                 heard,
                 handsOver(image));
@@ -64,12 +65,12 @@ final class ElectionConfig {
         return handsOver.test(image);
     }
 
-    private String value(TopicImage topic, ClusterImage image, String key, String last) {
+    private <T> T value(TopicImage topic, ClusterImage image, TopicKey<T> key) {
         Map<String, String> clusterWide = image.configs(ConfigTarget.brokerDefaults());
-        return Optional.ofNullable(topic.configs().get(key))
-                .or(() -> Optional.ofNullable(clusterWide.get(key)))
-                .or(() -> policy.defaultValue(ConfigTarget.Kind.TOPIC, key))
-                .orElse(last)
-                .strip();
+        return Optional.ofNullable(topic.configs().get(key.name()))
+                .or(() -> Optional.ofNullable(clusterWide.get(key.name())))
+                .or(() -> policy.defaultValue(ConfigTarget.Kind.TOPIC, key.name()))
+                .map(key::parse)
+                .orElse(key.fallback());
     }
 }

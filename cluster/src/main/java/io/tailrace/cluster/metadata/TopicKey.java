@@ -9,10 +9,16 @@ import org.apache.kafka.common.config.TopicConfig;
 /**
  * A topic config with its type and its default, so that all readers parse it alike. The controller has validated the
  * stored text, but keeps its spaces and its case. A read allocates nothing for a flag without spaces.
+ *
+ * <p>{@code LogConfig} is in a lower module. It parses its keys with the definitions that validate them.
  */
 public record TopicKey<T>(String name, T fallback, Function<String, T> parser) {
     public static final TopicKey<Integer> MIN_IN_SYNC =
             new TopicKey<>(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, 1, Integer::valueOf);
+    public static final TopicKey<Boolean> UNCLEAN_ELECTION =
+            flag(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, false);
+    public static final TopicKey<Boolean> DEAD_LETTERS =
+            flag(TopicConfig.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG, false);
     public static final TopicKey<Boolean> RECORDS_CHECK = flag(TopicSettings.RECORDS_CHECK, true);
     public static final TopicKey<Boolean> DELETE_ON_DISABLE =
             flag(TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG, false);

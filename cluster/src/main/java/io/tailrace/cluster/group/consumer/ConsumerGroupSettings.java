@@ -53,7 +53,7 @@ public record ConsumerGroupSettings(
          * it was set.
          */
         public int of(@Nullable String own) {
-            return own == null ? valueMs : Math.clamp(Integer.parseInt(own), minMs, maxMs);
+            return own == null ? valueMs : Math.clamp(Integer.parseInt(own.trim()), minMs, maxMs);
         }
     }
 

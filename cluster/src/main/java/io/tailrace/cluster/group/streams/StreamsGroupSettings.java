@@ -64,7 +64,7 @@ public record StreamsGroupSettings(
 
     int initialDelayMs(Map<String, String> groupConfigs) {
         String own = groupConfigs.get(GroupConfigs.STREAMS_INITIAL_REBALANCE_DELAY_MS_CONFIG);
-        return own == null ? initialDelayMs : Integer.parseInt(own);
+        return own == null ? initialDelayMs : Integer.parseInt(own.trim());
     }
 
     public StreamsGroupSettings withMaxSize(int size) {

@@ -172,10 +172,15 @@ final class GatewayHttpIT {
     void aRefusedHandshakeEndsItsConnection() throws IOException {
         try (Socket socket = new Socket("localhost", node.httpPort())) {
             socket.setSoTimeout(TIMEOUT_S * 1000);
-            String request = "GET /nowhere HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n";
+            String request =
+                    "GET /nowhere HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(ISO_8859_1));
 
-            assertThat(socket.getInputStream()).asString(UTF_8).startsWith("HTTP/1.1 404").contains("connection: close").endsWith("there is no WebSocket at this address\n");
+            assertThat(socket.getInputStream())
+                    .asString(UTF_8)
+                    .startsWith("HTTP/1.1 404")
+                    .contains("connection: close")
+                    .endsWith("there is no WebSocket at this address\n");
         }
     }
 

@@ -72,6 +72,20 @@ class ShareRetriesIT {
         return headers;
     }
 
+    @Test
+    void readsSettingsAsTheirValidationDoes() throws Exception {
+        node.topic("fines", 1);
+        node.topic("dlq.fines", 1, "errors.deadletterqueue.group.enable", "True");
+        clients.configure("fining", "errors.deadletterqueue.topic.name", "dlq.fines");
+        clients.configure("fining", "share.delivery.count.limit", "3 ");
+        clients.produce("fines", 0, 1);
+        try (var consumer = clients.join("fining", "fines", EXPLICIT, "explicit")) {
+            ShareClients.poll(consumer).forEach(record -> consumer.acknowledge(record, AcknowledgeType.REJECT));
+            consumer.commitSync();
+        }
+        assertThat(letters("dlq.fines", 1)).hasSize(1);
+    }
+
     /** While the letters of some are on their way, those between them are rejected too. */
     @Test
     void eachRejectedRecordHasItsLetterInWhateverOrderTheyAreRejected() throws Exception {

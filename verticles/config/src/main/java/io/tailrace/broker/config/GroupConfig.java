@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import static org.apache.kafka.common.config.TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG;
-
 import io.tailrace.cluster.controller.InternalTopic;
 import io.tailrace.cluster.group.GroupSettings;
 import io.tailrace.cluster.group.consumer.ConsumerGroupSettings;
 import io.tailrace.cluster.group.streams.StreamsGroupSettings;
+import io.tailrace.cluster.metadata.TopicKey;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.internals.Topic;
@@ -115,8 +114,8 @@ public record GroupConfig(
 
     /** Uses the broker's {@code min.insync.replicas} if it is set, because Kafka has no separate key for this topic. */
     private static int minInSync(Settings settings, TopicConfig topics) {
-        return Optional.ofNullable(topics.defaults().get(MIN_IN_SYNC_REPLICAS_CONFIG))
-                .map(Integer::parseInt)
+        return Optional.ofNullable(topics.defaults().get(TopicKey.MIN_IN_SYNC.name()))
+                .map(TopicKey.MIN_IN_SYNC::parse)
                 .orElseGet(() -> InternalTopic.defaultMinInSync(settings.get(OFFSETS_REPLICATION)));
     }
 

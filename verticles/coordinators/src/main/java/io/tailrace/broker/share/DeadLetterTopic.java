@@ -4,10 +4,10 @@ package io.tailrace.broker.share;
 import static org.apache.kafka.common.config.TopicConfig.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG;
 
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.metadata.TopicKey;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -26,12 +26,7 @@ record DeadLetterTopic(ShareServices services, PartitionKey source) {
     Future<TopicImage> find(String name) {
         Optional<TopicImage> known = services.metadata().image().topic(name);
         if (known.isPresent()) {
-            boolean takes = "true"
-                    .equals(services.metadata()
-                            .image()
-                            .configs(ConfigTarget.topic(name))
-                            .get(ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG));
-            return takes
+            return TopicKey.DEAD_LETTERS.of(known.get().configs())
                     ? Future.succeededFuture(known.get())
                     : Future.failedFuture("topic " + name + " does not accept dead letters: set "
                             + ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG + "=true on it");

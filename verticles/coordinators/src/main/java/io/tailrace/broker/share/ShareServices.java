@@ -58,7 +58,7 @@ record ShareServices(
     }
 
     Isolation isolation(String groupId) {
-        return "read_committed".equals(configs(groupId).get(GroupConfigs.SHARE_ISOLATION_LEVEL_CONFIG))
+        return GroupConfigs.sharesOnlyCommitted(configs(groupId))
                 ? Isolation.READ_COMMITTED
                 : Isolation.READ_UNCOMMITTED;
     }

@@ -182,7 +182,10 @@ final class Followers {
             }
         } finally {
             FollowedPartitions.place(
-                    partition, follower.isFollowing() ? copies(follower.leaderId()).fetch(follower.isAsking()) : FollowerFetch.NONE);
+                    partition,
+                    follower.isFollowing()
+                            ? copies(follower.leaderId()).fetch(follower.isAsking())
+                            : FollowerFetch.NONE);
             if (!follower.isFollowing()) {
                 refusals.remove(partition.key());
             }

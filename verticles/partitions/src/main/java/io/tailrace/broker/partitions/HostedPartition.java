@@ -203,9 +203,9 @@ final class HostedPartition implements Coverage.Placement {
      */
     boolean isRecopying() {
         if (image().isr().contains(nodeId)) {
-corruption = corruption.onInSync();
-}
-return corruption.isRecopying();
+            corruption = corruption.onInSync();
+        }
+        return corruption.isRecopying();
     }
 
     /**
@@ -369,12 +369,12 @@ return corruption.isRecopying();
                 && !corruption.isFound();
     }
 
-FollowerFetch fetch() {
-return fetch;
-}
+    FollowerFetch fetch() {
+        return fetch;
+    }
 
-void fetch(FollowerFetch now) {
-fetch = now;
+    void fetch(FollowerFetch now) {
+        fetch = now;
     }
 
     void copied(int bytes) {
@@ -464,7 +464,8 @@ fetch = now;
             assert !follower.isFollowing() || !log.isOnline() : key + " follows a leader, but will never fetch";
         } else {
             assert follower.isFollowing() && !leader.isLeading() : key + " fetches, but is not a follower";
-            assert follower.isAsking() == (fetch instanceof FollowerFetch.Sent) : key + " is " + fetch + ", but the follower awaits " + follower.asked();
+            assert follower.isAsking() == (fetch instanceof FollowerFetch.Sent)
+                    : key + " is " + fetch + ", but the follower awaits " + follower.asked();
         }
         if (fetch instanceof FollowerFetch.Unsent it) {
             assert it.group().unsent().contains(this) : key + " is missing from the next fetch";

@@ -4,7 +4,6 @@ package io.tailrace.broker.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
@@ -14,6 +13,7 @@ import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;

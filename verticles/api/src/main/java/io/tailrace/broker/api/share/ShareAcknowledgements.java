@@ -50,11 +50,7 @@ final class ShareAcknowledgements {
 
     /** Returns true if members of the group may renew their locks. */
     boolean mayRenew(String groupId) {
-        return !"false"
-                .equals(targets.image()
-                        .groupConfigs()
-                        .getOrDefault(groupId, Map.of())
-                        .get(GroupConfigs.SHARE_RENEW_ACKNOWLEDGE_ENABLE_CONFIG));
+        return GroupConfigs.allowsRenewal(targets.image().groupConfigs().getOrDefault(groupId, Map.of()));
     }
 
     /** Applies the acknowledgements. Completes with an error code by partition when they are durable; never fails. */

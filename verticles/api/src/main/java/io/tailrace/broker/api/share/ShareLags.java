@@ -65,10 +65,8 @@ record ShareLags(ShareStates states, NodeApis nodes) {
         if (leader < 0) {
             return Future.succeededFuture(-1L);
         }
-        boolean committed = "read_committed"
-                .equals(image.groupConfigs()
-                        .getOrDefault(groupId, Map.of())
-                        .get(GroupConfigs.SHARE_ISOLATION_LEVEL_CONFIG));
+        boolean committed =
+                GroupConfigs.sharesOnlyCommitted(image.groupConfigs().getOrDefault(groupId, Map.of()));
         ListOffsetsRequestData request = new ListOffsetsRequestData()
                 .setReplicaId(-1)
                 .setIsolationLevel(committed ? READ_COMMITTED : 0)
