@@ -2,7 +2,7 @@
 package io.tailrace.broker.peer;
 
 import io.vertx.core.Future;
-import java.util.Collection;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,7 +60,8 @@ final class NodeAddresses {
         return Optional.ofNullable(byNode.get(nodeId));
     }
 
-    Collection<PeerAddress> all() {
-        return byNode.values();
+    /** Returns a copy of the addresses, by node id. */
+    Map<Integer, PeerAddress> all() {
+        return new HashMap<>(byNode);
     }
 }
