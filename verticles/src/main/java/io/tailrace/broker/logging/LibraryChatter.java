@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 
 /**
@@ -41,6 +42,10 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
     private static final Pattern PEER_IS_GONE = Pattern.compile("Connection reset|Connection timed out|Broken pipe");
     private static final Pattern POOL_HAS_STOPPED =
             Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
+
+    /** The top frames of a write that fails later, or at once because its socket is closed. */
+    private static final Pattern FAILED_BUS_WRITE = Pattern.compile("\\S+\\.Promise\\.fail \\S+\\.Promise\\.complete "
+            + "(\\S+\\$EmitResultTask\\.run|(\\S+\\.impl\\.future\\.\\S+ )+\\S+\\.OutboundConnection\\.)");
 
     @Override
     public FilterReply decide(ILoggingEvent event) {
@@ -109,15 +114,12 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
      */
     private static boolean isFailedBusWrite(IThrowableProxy failure) {
         return Objects.equals(failure.getMessage(), "Promise already completed")
-                && Arrays.stream(failure.getStackTraceElementProxyArray())
-                        .limit(3)
-                        .map(it -> it.getStackTraceElement().getClassName() + "."
-                                + it.getStackTraceElement().getMethodName())
-                        .toList()
-                        .equals(List.of(
-                                "io.vertx.core.Promise.fail",
-                                "io.vertx.core.Promise.complete",
-                                "io.vertx.core.impl.future.FutureBase$EmitResultTask.run"));
+                && FAILED_BUS_WRITE
+                        .matcher(Arrays.stream(failure.getStackTraceElementProxyArray())
+                                .map(it -> it.getStackTraceElement().getClassName() + "."
+                                        + it.getStackTraceElement().getMethodName())
+                                .collect(Collectors.joining(" ")))
+                        .lookingAt();
     }
 
     private static boolean hasCause(ILoggingEvent event, Predicate<IThrowableProxy> wanted) {

@@ -193,6 +193,24 @@ final class NodeLogTest {
     }
 
     @Test
+    void anImmediateFailureOfAWriteIsOmittedOnlyIfTheBusHasWritten() {
+        open("json");
+        for (String writer : List.of("io.vertx.core.eventbus.impl.clustered.OutboundConnection", "another.Writer")) {
+            Throwable thrown = new IllegalStateException("Promise already completed");
+            thrown.setStackTrace(new StackTraceElement[] {
+                new StackTraceElement("io.vertx.core.Promise", "fail", null, -1),
+                new StackTraceElement("io.vertx.core.Promise", "complete", null, -1),
+                new StackTraceElement("io.vertx.core.impl.future.FutureBase", "emitResult", null, -1),
+                new StackTraceElement("io.vertx.core.impl.future.FutureBase", "onComplete", null, -1),
+                new StackTraceElement(writer, "writeMessage", null, -1)
+            });
+            context.getLogger(CONTEXT).error("Unhandled exception", thrown);
+        }
+
+        assertThat(lines()).singleElement().asString().contains("another.Writer");
+    }
+
+    @Test
     void recentLinesAreBoundedAndOmitDebug() {
         open("json");
         root().setLevel(Level.DEBUG);
