@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.login;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
 import io.tailrace.gateway.access.Token;
@@ -15,11 +13,7 @@ import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
-import java.util.Base64;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  * by {@link LoginResource}. If authentication is off, the principal is that of the client certificate, or
  * {@code User:ANONYMOUS}.
  *
- * <p>A verified password is cached for five seconds, so it still works for that long after it is changed. Belongs to
- * one event loop.
+ * <p>Belongs to one event loop.
  */
 public final class HttpAuthenticator {
 
@@ -50,8 +43,6 @@ public final class HttpAuthenticator {
     private static final String BEARER_PROTOCOL = "bearer.";
 
     private static final String PROTOCOLS = "sec-websocket-protocol";
-    private static final long TRUST_NS = TimeUnit.SECONDS.toNanos(5);
-    private static final int MAX_TRUSTED = 1_000;
     private static final int UNAUTHORIZED = 401;
 
     /**
@@ -60,13 +51,10 @@ public final class HttpAuthenticator {
      */
     private static final int DOTS_IN_JWT = 2;
 
-    private record Trusted(KafkaPrincipal principal, long untilNs) {}
-
     private final Access access;
     private final EndUsers users;
 
-    /** Recently verified logins by Authorization header, oldest first. */
-    private final Map<String, Trusted> trusted = new LinkedHashMap<>();
+    private final PasswordCache passwords;
 
     /**
      * The identity of the last client that had no login. The object is reused if the next is equal, to save memory when
@@ -87,6 +75,7 @@ public final class HttpAuthenticator {
     public HttpAuthenticator(Access access, EndUsers users) {
         this.users = users;
         this.access = access;
+        this.passwords = new PasswordCache(access);
     }
 
     /** Returns the identity of a client without a login: that of its certificate, or anonymous. */
@@ -126,11 +115,12 @@ public final class HttpAuthenticator {
         if (header == null || !begins(header, BASIC)) {
             return Future.failedFuture("a name and a password are needed, or a token");
         }
-        Trusted known = trusted.get(header);
-        if (known != null && known.untilNs() - System.nanoTime() > 0) {
-            return Future.succeededFuture(Visitor.of(known.principal(), request, access));
+        String credentials = header.substring(BASIC.length()).strip();
+        KafkaPrincipal known = passwords.trusted(credentials);
+        if (known != null) {
+            return Future.succeededFuture(Visitor.of(known, request, access));
         }
-        return check(header)
+        return passwords.verify(credentials)
                 .onSuccess(principal -> access.audit(AccessEvent.login(principal, host, "Basic")))
                 .onFailure(why -> access.audit(AccessEvent.noLogin(host, "Basic", String.valueOf(why.getMessage()))))
                 .map(principal -> Visitor.of(principal, request, access));
@@ -268,34 +258,6 @@ public final class HttpAuthenticator {
 
     private static boolean begins(String header, String scheme) {
         return header.regionMatches(true, 0, scheme, 0, scheme.length());
-    }
-
-    private Future<KafkaPrincipal> check(String header) {
-        String pair;
-        try {
-            pair = new String(
-                    Base64.getDecoder().decode(header.substring(BASIC.length()).strip()), UTF_8);
-        } catch (IllegalArgumentException garbled) {
-            return Future.failedFuture("the name and the password are not in Base64");
-        }
-        int colon = pair.indexOf(':');
-        String user = pair.substring(0, Math.max(0, colon));
-        return access.verifyPassword(user, pair.substring(colon + 1)).compose(right -> {
-            if (!right) {
-                return Future.failedFuture("wrong name or password");
-            }
-            KafkaPrincipal principal = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user);
-            trust(header, principal);
-            return Future.succeededFuture(principal);
-        });
-    }
-
-    private void trust(String header, KafkaPrincipal principal) {
-        trusted.remove(header);
-        trusted.put(header, new Trusted(principal, System.nanoTime() + TRUST_NS));
-        if (trusted.size() > MAX_TRUSTED) {
-            trusted.remove(trusted.keySet().iterator().next());
-        }
     }
 
     /**
