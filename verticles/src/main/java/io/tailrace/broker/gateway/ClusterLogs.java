@@ -46,6 +46,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
@@ -126,6 +127,19 @@ public final class ClusterLogs implements LogShards {
 
     private static Read.Reply reply(KeyedResult found) {
         return new Read.Reply(List.of(found.result()));
+    }
+
+    @Override
+    public List<Future<Append.Reply>> appendAll(Uuid topicId, List<Append> appends) {
+        List<Future<Append.Reply>> replies = new ArrayList<>(appends.size());
+        ClusterImage image = metadata.image();
+        try (Bus.Batch local = bus.batch()) {
+            for (Append append : appends) {
+                PartitionKey partition = append.parts().getFirst().partition();
+                replies.add(leader(image, partition) == nodeId ? local.ask(bus.shardOf(partition), append) : ask(partition, append));
+            }
+        }
+        return replies;
     }
 
     @Override

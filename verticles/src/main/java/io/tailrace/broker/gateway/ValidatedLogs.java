@@ -17,6 +17,7 @@ import io.tailrace.gateway.log.WantedKeys;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 
 /** The log for the gateway. Records of pages pass the same schema validation as those of Kafka producers. */
 public record ValidatedLogs(LogShards logs, MetadataView metadata, SchemaValidation validation) implements LogShards {
@@ -25,6 +26,13 @@ public record ValidatedLogs(LogShards logs, MetadataView metadata, SchemaValidat
     @SuppressWarnings("unchecked") // the reply of an Append
     public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
         return request instanceof Append append ? (Future<R>) append(partition, append) : logs.ask(partition, request);
+    }
+
+    @Override
+    public List<Future<Append.Reply>> appendAll(Uuid topicId, List<Append> appends) {
+        return metadata.image().topic(topicId).filter(SchemaValidation::appliesTo).isPresent()
+                ? LogShards.super.appendAll(topicId, appends)
+                : logs.appendAll(topicId, appends);
     }
 
     @Override

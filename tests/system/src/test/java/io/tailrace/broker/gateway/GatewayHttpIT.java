@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -240,6 +241,23 @@ final class GatewayHttpIT {
             assertThat(BrokerFixture.poll(consumer, 4)).hasSize(4).allMatch(record -> new String(record.value(), UTF_8)
                     .equals("caf\u00e9"));
         }
+        assertThat(post("{\"value\":\"\uFFFD\"}", UTF_8, "").status()).isEqualTo(200);
+    }
+
+    /** The large records fill several batches of partition 0. */
+    @Test
+    void aPostToSeveralPartitionsKeepsTheOrderOfEach() throws IOException {
+        node.topic("spread", 3);
+        JsonArray records = new JsonArray();
+        JsonArray expected = new JsonArray();
+        for (int i = 0; i < 14; i++) {
+            records.add(JsonObject.of("partition", i % 3, "value", "x".repeat(i % 3 == 0 ? 140_000 : 1)));
+            expected.add(JsonObject.of("partition", i % 3, "offset", i / 3));
+        }
+
+        Answer answer = post("spread", records.encode(), UTF_8, "");
+
+        assertThat(new JsonObject(answer.body())).isEqualTo(JsonObject.of("results", expected));
     }
 
     @Test

@@ -21,7 +21,10 @@ import io.vertx.core.eventbus.MessageConsumerOptions;
 import io.vertx.core.eventbus.MessageProducer;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -121,6 +124,33 @@ public final class Bus {
                 .toList();
     }
 
+    /** Returns an empty batch, which one thread may use. */
+    public Batch batch() {
+        return new Batch();
+    }
+
+    /**
+     * Collects requests, and sends them in one message to each log shard, which handles them in one turn. Otherwise an
+     * idle shard would sync the first append alone, and the others would wait for a second sync.
+     */
+    public final class Batch implements AutoCloseable {
+        private final Map<Route, List<Call<Object>>> calls = new LinkedHashMap<>();
+
+        private Batch() {}
+
+        /** Like {@link Bus#ask}, but the request waits for {@link #close}. */
+        public <R> Future<R> ask(int shard, LogRequest<R> request) {
+            return send(logShards[shard], request, this);
+        }
+
+        /** Sends the requests in their order. */
+        @Override
+        public void close() {
+            calls.forEach((route, some) -> route.write(Call.link(some)));
+            calls.clear();
+        }
+    }
+
     /** Sends a request to a group shard. Fails with {@link BusException} only. */
     public Future<GroupReply> askGroup(int shard, GroupCall request) {
         return send(groupShards[shard], request);
@@ -191,7 +221,11 @@ public final class Bus {
                 .setAddress(address)
                 .setLocalOnly(true)
                 .setMaxBufferedMessages(MAX_IN_FLIGHT);
-        return vertx.eventBus().consumer(options, message -> deliver(address, message.body(), receiver));
+        return vertx.eventBus().consumer(options, message -> {
+            for (Call<Q> call = message.body(); call != null; call = call.takeNext()) {
+                deliver(address, call, receiver);
+            }
+        });
     }
 
     /** Fails the call if the receiver throws. Vert.x would drop the exception, and the caller would wait for ever. */
@@ -205,8 +239,12 @@ public final class Bus {
         }
     }
 
-    @SuppressWarnings("unchecked") // the request declares its reply type, and the shard returns that type
     private <R> Future<R> send(Route route, Object request) {
+        return send(route, request, null);
+    }
+
+    @SuppressWarnings("unchecked") // the request declares its reply type, and the shard returns that type
+    private <R> Future<R> send(Route route, Object request, @Nullable Batch batch) {
         if (route.inFlight.incrementAndGet() > MAX_IN_FLIGHT) {
             route.inFlight.decrementAndGet();
             return Future.failedFuture(BusException.overloaded(route.address, MAX_IN_FLIGHT));
@@ -215,8 +253,10 @@ public final class Bus {
         LocalReceiver localReceiver = route.localReceiver;
         if (localReceiver != null && localReceiver.isCaller(call)) {
             deliver(route.address, (Call<LogRequest<?>>) call, localReceiver.receiver);
+        } else if (batch != null) {
+            batch.calls.computeIfAbsent(route, first -> new ArrayList<>()).add((Call<Object>) call);
         } else {
-            route.sender.write(call).onFailure(lost -> call.fail(BusException.unreachable(route.address)));
+            route.write(call);
         }
         return (Future<R>) call.answer().future();
     }
@@ -239,6 +279,14 @@ public final class Bus {
         Route(String address, MessageProducer<Call<?>> sender) {
             this.address = address;
             this.sender = sender;
+        }
+
+        void write(Call<?> first) {
+            sender.write(first).onFailure(lost -> {
+                for (Call<?> call = first; call != null; call = call.takeNext()) {
+                    call.fail(BusException.unreachable(address));
+                }
+            });
         }
     }
 

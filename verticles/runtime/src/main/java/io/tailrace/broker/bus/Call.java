@@ -29,6 +29,9 @@ public final class Call<Q> {
 
     private @Nullable Throwable failure;
 
+    /** The next call in the same message; see {@link Bus#batch}. */
+    private @Nullable Call<Q> next;
+
     Call(Q request, ContextInternal caller, AtomicInteger inFlight) {
         this.request = request;
         this.caller = caller;
@@ -46,6 +49,22 @@ public final class Call<Q> {
 
     Promise<Object> answer() {
         return answer;
+    }
+
+    /** Links the calls in their order, and returns the first, which stands for all on the event bus. */
+    static <Q> Call<Q> link(List<Call<Q>> calls) {
+        for (int i = 1; i < calls.size(); i++) {
+            calls.get(i - 1).next = calls.get(i);
+        }
+        return calls.getFirst();
+    }
+
+    /** Returns the next call in the same message, and unlinks it, so that a waiting call retains no other. */
+    @Nullable
+    Call<Q> takeNext() {
+        Call<Q> taken = next;
+        next = null;
+        return taken;
     }
 
     /** Call this on the caller's context. */

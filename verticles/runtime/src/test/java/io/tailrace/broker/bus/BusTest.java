@@ -4,6 +4,7 @@ package io.tailrace.broker.bus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.bus.Call.Replies;
+import io.tailrace.cluster.bus.CancelAppends;
 import io.tailrace.cluster.bus.FindCleanable;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
@@ -13,6 +14,7 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import io.vertx.junit5.VertxExtension;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -20,6 +22,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -70,6 +73,38 @@ final class BusTest {
                 .failsWithin(60, TimeUnit.SECONDS)
                 .withThrowableThat()
                 .withCause(bug);
+    }
+
+    @Test
+    void aBatchReachesEachShardInOneMessageAndInOrder(Vertx vertx) throws Exception {
+        Bus bus = new Bus(vertx, 1, 2);
+        BlockingQueue<Object> received = new LinkedBlockingQueue<>();
+        done(bus.serveLog(0, call -> received.add(call.request())).completion());
+        AtomicInteger messages = new AtomicInteger();
+        vertx.eventBus().addOutboundInterceptor(delivery -> {
+            messages.incrementAndGet();
+            delivery.next();
+        });
+        List<CancelAppends> requests = List.of(new CancelAppends(1), new CancelAppends(2), new CancelAppends(3));
+        List<Future<?>> served = new ArrayList<>();
+        List<Future<?>> unserved = new ArrayList<>();
+
+        done(vertx.deployVerticle(context -> {
+            try (Bus.Batch batch = bus.batch()) {
+                for (CancelAppends request : requests) {
+                    served.add(batch.ask(0, request));
+                    unserved.add(batch.ask(1, request));
+                }
+            }
+            return Future.join(unserved).otherwiseEmpty();
+        }));
+
+        for (CancelAppends request : requests) {
+            assertThat(received.poll(60, TimeUnit.SECONDS)).isEqualTo(request);
+        }
+        assertThat(messages).hasValue(2);
+        assertThat(served).noneMatch(Future::isComplete);
+        assertThat(unserved).allMatch(reply -> reply.cause() instanceof BusException);
     }
 
     /** A Java consumer fails on REQUEST_TIMED_OUT for a partition. */

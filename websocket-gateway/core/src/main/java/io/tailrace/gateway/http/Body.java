@@ -24,6 +24,9 @@ public final class Body {
     private static final Pattern CHARSET = Pattern.compile("charset=\"?([^\";\\s]+)");
     private static final String MARK = "\uFEFF";
 
+    /** Decoding replaces malformed bytes with this character, so a text without it needs no further check. */
+    private static final String REPLACEMENT = "\uFFFD";
+
     private Body() {}
 
     /**
@@ -62,12 +65,12 @@ public final class Body {
             return "";
         }
         Charset charset = charset(ctx.request().getHeader("content-type"));
-        ByteBuffer content = ByteBuffer.wrap(bytes.getBytes());
-        if (charset.equals(StandardCharsets.UTF_8) && !Utf8.isValid(content)) {
+        byte[] content = bytes.getBytes();
+        String text = new String(content, charset);
+        if (charset.equals(StandardCharsets.UTF_8) && text.contains(REPLACEMENT) && !Utf8.isValid(ByteBuffer.wrap(content))) {
             throw BadFrameException.of(
                     "the body is not UTF-8; name its charset in content-type, or send bytes as {\"base64\": ...}");
         }
-        String text = charset.decode(content).toString();
         return text.startsWith(MARK) ? text.substring(1) : text;
     }
 

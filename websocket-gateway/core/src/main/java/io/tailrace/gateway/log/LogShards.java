@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
@@ -12,6 +13,7 @@ import io.vertx.core.CompositeFuture;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Gives the gateway access to all partitions of the cluster, on any leader. The broker implements it. */
@@ -22,6 +24,14 @@ public interface LogShards {
      * unreachable. An unreachable remote node gives a retriable error in the reply.
      */
     <R> Future<R> ask(PartitionKey partition, LogRequest<R> request);
+
+    /**
+     * Like {@link #ask} for several appends, each to one partition of this topic. Those for the same shard of this node
+     * may arrive together, and so share a sync. Returns the reply of each.
+     */
+    default List<Future<Append.Reply>> appendAll(Uuid topicId, List<Append> appends) {
+        return appends.stream().map(append -> ask(append.parts().getFirst().partition(), append)).toList();
+    }
 
     /** Like {@link #ask}, but the request goes to this node's shard even if another node leads the partition. */
     default <R> Future<R> askOwn(PartitionKey partition, LogRequest<R> request) {

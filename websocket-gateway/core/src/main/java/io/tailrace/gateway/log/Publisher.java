@@ -36,7 +36,7 @@ public final class Publisher {
     private static final String LOST = "the log cannot be reached now";
 
     /**
-     * The size at which a batch is sent and a new one begun. It is well below the default {@code max.message.bytes}.
+     * The size at which a batch is closed and a new one begun. It is well below the default {@code max.message.bytes}.
      */
     private static final long BATCH_BYTES = 256 * 1024;
 
@@ -67,7 +67,7 @@ public final class Publisher {
     public Future<List<Result>> write(TopicImage topic, List<NewRecord> records) {
         Result[] results = new Result[records.size()];
         Map<Integer, Batch> open = new LinkedHashMap<>();
-        List<Future<?>> sent = new ArrayList<>();
+        List<Batch> batches = new ArrayList<>();
         boolean internal = Topic.isInternal(topic.name());
         for (int i = 0; i < results.length; i++) {
             NewRecord record = records.get(i);
@@ -80,13 +80,13 @@ public final class Publisher {
                 Batch batch = open.computeIfAbsent(partition, Batch::new);
                 batch.add(i, record);
                 if (batch.bytes >= BATCH_BYTES) {
-                    sent.add(send(topic, batch, results));
+                    batches.add(batch);
                     open.remove(partition);
                 }
             }
         }
-        open.values().forEach(batch -> sent.add(send(topic, batch, results)));
-        return Future.all(sent).map(done -> List.of(results));
+        batches.addAll(open.values());
+        return send(topic, batches, results).map(done -> List.of(results));
     }
 
     /** The result for a batch of an idempotent producer. */
@@ -124,7 +124,9 @@ public final class Publisher {
             TopicImage topic, int partition, long producerId, int sequence, List<NewRecord> records) {
         MemoryRecords batch = MemoryRecords.withIdempotentRecords(
                 Compression.NONE, producerId, PRODUCER_EPOCH, sequence, simple(records));
-        return append(PartitionKey.of(topic, partition), batch)
+        PartitionKey key = PartitionKey.of(topic, partition);
+        return logs.ask(key, request(key, batch))
+                .map(reply -> reply.results().get(0))
                 .map(result -> outcome(result, text(topic, partition, result)))
                 .otherwise(lost -> new Outcome.NotKnown(LOST));
     }
@@ -170,11 +172,10 @@ public final class Publisher {
         };
     }
 
-    private Future<Append.Result> append(PartitionKey key, MemoryRecords batch) {
+    private static Append request(PartitionKey key, MemoryRecords batch) {
         long deadlineMs = SteadyClock.nowMs() + TIMEOUT_MS;
-        Append append = new Append(
+        return new Append(
                 Append.Origin.GATEWAY, ACKS_ALL, deadlineMs, List.of(new Append.Part(key, ANY_EPOCH, batch.buffer())));
-        return logs.ask(key, append).map(reply -> reply.results().get(0));
     }
 
     /**
@@ -196,23 +197,40 @@ public final class Publisher {
         return partition(topic, record, record.key() == null ? next++ : 0);
     }
 
-    private Future<?> send(TopicImage topic, Batch batch, Result[] results) {
-        PartitionKey key = PartitionKey.of(topic, batch.partition);
-        return append(key, MemoryRecords.withRecords(Compression.NONE, simple(batch.records)))
-                .otherwise(lost -> Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER))
-                .onSuccess(result -> batch.fill(result, text(topic, batch.partition, result), results));
+    private Future<?> send(TopicImage topic, List<Batch> batches, Result[] results) {
+        List<Append> appends = new ArrayList<>(batches.size());
+        for (Batch batch : batches) {
+            MemoryRecords records = MemoryRecords.withRecords(Compression.NONE, simple(batch.records));
+            appends.add(request(PartitionKey.of(topic, batch.partition), records));
+        }
+        List<Future<Append.Reply>> replies = logs.appendAll(topic.id(), appends);
+        List<Future<?>> filled = new ArrayList<>(batches.size());
+        for (int i = 0; i < batches.size(); i++) {
+            Batch batch = batches.get(i);
+            filled.add(replies.get(i)
+                    .map(reply -> reply.results().get(0))
+                    .otherwise(lost -> Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER))
+                    .onSuccess(result -> batch.fill(result, text(topic, batch.partition, result), results)));
+        }
+        return Future.all(filled);
     }
 
     private static SimpleRecord[] simple(List<NewRecord> records) {
         long nowMs = System.currentTimeMillis();
-        return records.stream().map(record -> simple(record, nowMs)).toArray(SimpleRecord[]::new);
+        SimpleRecord[] simple = new SimpleRecord[records.size()];
+        for (int i = 0; i < simple.length; i++) {
+            simple[i] = simple(records.get(i), nowMs);
+        }
+        return simple;
     }
 
     private static SimpleRecord simple(NewRecord record, long nowMs) {
         long timestampMs = record.timestampMs() == NewRecord.NOW ? nowMs : record.timestampMs();
-        Header[] headers = record.headers().stream()
-                .map(header -> new RecordHeader(header.name(), header.value()))
-                .toArray(Header[]::new);
+        Header[] headers = new Header[record.headers().size()];
+        for (int i = 0; i < headers.length; i++) {
+            NewRecord.Header header = record.headers().get(i);
+            headers[i] = new RecordHeader(header.name(), header.value());
+        }
         return new SimpleRecord(timestampMs, record.key(), record.value(), headers);
     }
 

@@ -46,6 +46,11 @@ public final class SchemaValidation {
         this.registry = registry;
     }
 
+    /** Returns true if the topic demands schemas. */
+    public static boolean appliesTo(TopicImage topic) {
+        return NamedSchemas.ifDemanded(topic) != null;
+    }
+
     /**
      * Validates an uncompressed batch of the gateway. Checks from one event loop for one partition complete in order.
      */
