@@ -65,6 +65,12 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     private static final int READ_BYTES = 256 * 1024;
 
+    /**
+     * A message of up to this size is copied into one buffer before it is encrypted. BoringSSL makes a TLS record of each
+     * buffer, which costs both nodes more than copying a small batch.
+     */
+    private static final int MAX_JOINED_BYTES = 64 * 1024;
+
     private final Owner owner;
     private final ChannelHandlerContext vertxHandler;
     private final @Nullable SslHandler handshaken;
@@ -216,7 +222,9 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     private void send(ReplicaMessage message, List<ByteBuffer> records, boolean isBorrowed, Runnable release) {
         vertxHandler.executor().execute(() -> {
             try {
-                if (tls != null) {
+                if (tls != null && ReplicaCodec.sizeBytes(message) <= MAX_JOINED_BYTES) {
+                    writeEncrypted(tls, copy(message), List.of());
+                } else if (tls != null) {
                     writeEncrypted(tls, head(message), records);
                 } else if (isBorrowed) {
                     writeCopy(message);
@@ -243,10 +251,14 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     /** Sends a copy, because a follower that does not read would keep the original for as long as its connection lasts. */
     private void writeCopy(ReplicaMessage message) {
+        ChannelFuture unused = vertxHandler.writeAndFlush(copy(message));
+    }
+
+    private static ByteBuf copy(ReplicaMessage message) {
         int bytes = ReplicaCodec.sizeBytes(message);
         ByteBuf copy = FrameAssembler.POOL.directBuffer(Integer.BYTES + bytes).writeInt(bytes);
         ReplicaCodec.encode(message, copy.nioBuffer(Integer.BYTES, bytes));
-        ChannelFuture unused = vertxHandler.writeAndFlush(copy.writerIndex(Integer.BYTES + bytes));
+        return copy.writerIndex(Integer.BYTES + bytes);
     }
 
     private static void writeEncrypted(TlsRecords tls, ByteBuf head, List<ByteBuffer> records) throws SSLException {
