@@ -136,7 +136,10 @@ public final class ClusterLogs implements LogShards {
         try (Bus.Batch local = bus.batch()) {
             for (Append append : appends) {
                 PartitionKey partition = append.parts().getFirst().partition();
-                replies.add(leader(image, partition) == nodeId ? local.ask(bus.shardOf(partition), append) : ask(partition, append));
+                replies.add(
+                        leader(image, partition) == nodeId
+                                ? local.ask(bus.shardOf(partition), append)
+                                : ask(partition, append));
             }
         }
         return replies;

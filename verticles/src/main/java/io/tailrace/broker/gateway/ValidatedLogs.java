@@ -30,7 +30,10 @@ public record ValidatedLogs(LogShards logs, MetadataView metadata, SchemaValidat
 
     @Override
     public List<Future<Append.Reply>> appendAll(Uuid topicId, List<Append> appends) {
-        return metadata.image().topic(topicId).filter(SchemaValidation::appliesTo).isPresent()
+        return metadata.image()
+                        .topic(topicId)
+                        .filter(SchemaValidation::appliesTo)
+                        .isPresent()
                 ? LogShards.super.appendAll(topicId, appends)
                 : logs.appendAll(topicId, appends);
     }

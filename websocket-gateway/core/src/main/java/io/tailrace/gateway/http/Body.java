@@ -67,7 +67,9 @@ public final class Body {
         Charset charset = charset(ctx.request().getHeader("content-type"));
         byte[] content = bytes.getBytes();
         String text = new String(content, charset);
-        if (charset.equals(StandardCharsets.UTF_8) && text.contains(REPLACEMENT) && !Utf8.isValid(ByteBuffer.wrap(content))) {
+        if (charset.equals(StandardCharsets.UTF_8)
+                && text.contains(REPLACEMENT)
+                && !Utf8.isValid(ByteBuffer.wrap(content))) {
             throw BadFrameException.of(
                     "the body is not UTF-8; name its charset in content-type, or send bytes as {\"base64\": ...}");
         }

@@ -30,7 +30,9 @@ public interface LogShards {
      * may arrive together, and so share a sync. Returns the reply of each.
      */
     default List<Future<Append.Reply>> appendAll(Uuid topicId, List<Append> appends) {
-        return appends.stream().map(append -> ask(append.parts().getFirst().partition(), append)).toList();
+        return appends.stream()
+                .map(append -> ask(append.parts().getFirst().partition(), append))
+                .toList();
     }
 
     /** Like {@link #ask}, but the request goes to this node's shard even if another node leads the partition. */

@@ -120,7 +120,8 @@ public final class HttpAuthenticator {
         if (known != null) {
             return Future.succeededFuture(Visitor.of(known, request, access));
         }
-        return passwords.verify(credentials)
+        return passwords
+                .verify(credentials)
                 .onSuccess(principal -> access.audit(AccessEvent.login(principal, host, "Basic")))
                 .onFailure(why -> access.audit(AccessEvent.noLogin(host, "Basic", String.valueOf(why.getMessage()))))
                 .map(principal -> Visitor.of(principal, request, access));

@@ -64,7 +64,8 @@ final class PasswordCacheTest {
     }
 
     private boolean accepts(String pair) {
-        return cache.verify(Base64.getEncoder().encodeToString(pair.getBytes(UTF_8))).succeeded();
+        return cache.verify(Base64.getEncoder().encodeToString(pair.getBytes(UTF_8)))
+                .succeeded();
     }
 
     private static final class Users implements Access {
@@ -74,7 +75,8 @@ final class PasswordCacheTest {
         private int hashes;
 
         @Override
-        public boolean allows(KafkaPrincipal user, String host, AclOperation operation, ResourceType type, String name) {
+        public boolean allows(
+                KafkaPrincipal user, String host, AclOperation operation, ResourceType type, String name) {
             return true;
         }
 

@@ -15,4 +15,15 @@ public record FetchTarget(Uuid topicId, String topic, int partition) {
     public boolean isSameTopic(FetchTarget other) {
         return topicId.equals(other.topicId) && topic.equals(other.topic);
     }
+
+    /** A record's generated methods are slow until they are optimized, and each fetch calls these for its partitions. */
+    @Override
+    public int hashCode() {
+        return (topicId.hashCode() * 31 + topic.hashCode()) * 31 + partition;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof FetchTarget target && partition == target.partition && isSameTopic(target);
+    }
 }

@@ -19,8 +19,10 @@ final class RequestSequencer {
     <T> Future<T> run(long connectionId, Supplier<Future<T>> step) {
         Future<?> before = last.get(connectionId);
         Future<T> mine = before == null ? step.get() : before.transform(ended -> step.get());
-        last.put(connectionId, mine);
-        mine.onComplete(ended -> last.remove(connectionId, mine));
+        if (!mine.isComplete()) {
+            last.put(connectionId, mine);
+            mine.onComplete(ended -> last.remove(connectionId, mine));
+        }
         return mine;
     }
 }
