@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -99,7 +100,14 @@ class ClusterTransactionsIT {
             }
             copier.end();
             // The markers of the last transaction follow its response.
-            cluster.eventually(this::assertEachOnceAndInOrder);
+            try (Admin admin = cluster.admin()) {
+                cluster.eventually(() -> assertThat(admin.describeTransactions(List.of("copier"))
+                                .description("copier")
+                                .get()
+                                .state())
+                        .isNotEqualTo(TransactionState.PREPARE_COMMIT));
+            }
+            assertEachOnceAndInOrder();
         } catch (AssertionError e) {
             throw new AssertionError(cluster.outputs(), e);
         }
