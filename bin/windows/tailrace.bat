@@ -19,7 +19,9 @@ if %version% lss 21 echo tailrace: needs Java 21 or newer; %java% is %version%. 
 
 if exist "%built%\tailrace.jar" goto run
 echo Building Tailrace (once, a minute or more) ...
-call mvn -q -B -f "%home%\pom.xml" -P launcher -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true -pl verticles -am package
+for %%m in (mvn.cmd) do set "maven=%%~$PATH:m"
+if not defined maven set "maven=%home%\mvnw.cmd"
+call "%maven%" -q -B -f "%home%\pom.xml" -P launcher -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true -pl verticles -am package
 if errorlevel 1 exit /b 1
 
 :run
