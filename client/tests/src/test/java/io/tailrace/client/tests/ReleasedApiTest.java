@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.messaging.TailraceConnector;
 import io.tailrace.client.reactor.KafkaSender;
+import io.tailrace.client.spring.ClientOptionsCustomizer;
 import io.tailrace.schemas.SchemaType;
 import io.tailrace.schemas.client.SchemaRegistryClient;
 import io.tailrace.testing.InMemoryBroker;
+import io.tailrace.testing.spring.WithTailraceNode;
 import io.vertx.core.Vertx;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
@@ -43,7 +45,9 @@ class ReleasedApiTest extends InMemoryFixture {
             TailraceConnector.class,
             SchemaRegistryClient.class,
             SchemaType.class,
-            InMemoryBroker.class);
+            InMemoryBroker.class,
+            ClientOptionsCustomizer.class,
+            WithTailraceNode.class);
 
     @TempDir
     Path dir;
@@ -91,7 +95,8 @@ class ReleasedApiTest extends InMemoryFixture {
 
     @Test
     void theComparisonFindsMissingClasses() throws Exception {
-        assertThat(breaks(List.of(Test.class))).anyMatch(found -> found.startsWith(KafkaSender.class.getName()));
+        List<String> breaks = breaks(List.of(Test.class));
+        assertThat(LIBRARIES).allMatch(type -> breaks.stream().anyMatch(found -> found.startsWith(type.getName())));
     }
 
     @Test
