@@ -17,9 +17,13 @@ jobs:
     container:
       image: debian:trixie
       options: --init --shm-size=1g --privileged
+    env:
+      LANG: C.UTF-8
     timeout-minutes: 90
     steps:
       - run: apt-get -q update && apt-get -q -y install git curl procps bzip2 iproute2 e2fsprogs
+      # A container has files only for the loop devices that existed at its start.
+      - run: for n in $(seq 0 31); do [ -e "/dev/loop$n" ] || mknod "/dev/loop$n" b 7 "$n"; done
       - uses: actions/checkout@v4
       - uses: azure/setup-helm@v4
       - uses: mamba-org/setup-micromamba@v2
@@ -34,3 +38,4 @@ jobs:
             **/target/*-reports
             tests/system/target/simulation
             tests/system/target/chaos
+            !**/*.img

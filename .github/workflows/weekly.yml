@@ -21,11 +21,14 @@ jobs:
           - { name: coverage, script: .ci/coverage, result: target/coverage/html }
           - { name: ecosystem, script: .ci/weekly ecosystem }
           - { name: kafka-peer, script: .ci/weekly kafka-peer, result: tests/system/target/conversations }
+          - { name: old-kafka, script: JAVA17_HOME=/usr/lib/jvm/java-17-openjdk-amd64 .ci/weekly old-kafka, packages: openjdk-17-jdk-headless }
           - { name: library, script: .ci/weekly library }
           - { name: samples, script: .ci/weekly samples, packages: openjdk-17-jdk-headless }
           - { name: earlier, script: .ci/weekly earlier, packages: haproxy }
           - { name: faults, script: .ci/weekly faults, root: true }
           - { name: planned, script: .ci/weekly planned, root: true, packages: kcat }
+          - { name: limits, script: .ci/weekly limits, root: true, result: tests/system/target/failsafe-reports }
+          - { name: costs, script: .ci/weekly costs, result: tests/system/target/failsafe-reports }
           - name: foreign-clients
             script: .ci/weekly foreign-clients
             root: true # Ubuntu denies other users the namespaces of OneAddressIT
@@ -58,6 +61,8 @@ jobs:
       - if: matrix.root
         run: |
           trap 'sudo chown -R "$USER" .' EXIT
+          # Docker's firewall rules can drop the bridged packets between the namespaces of RootSite.
+          sudo iptables -I FORWARD -s 198.18.0.0/16 -d 198.18.0.0/16 -j ACCEPT
           sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" ${{ matrix.script }}
       - if: failure()
         uses: actions/upload-artifact@v4
