@@ -156,7 +156,8 @@
     <!-- The tags of the integration tests to run; all if empty -->
     <test.groups>smoke</test.groups>
     <!-- The tags of the unit and integration tests to leave out -->
-    <test.groups.excluded>cluster | browser | foreign-clients | ecosystem | kafka-peer | share-groups</test.groups.excluded>
+    <test.groups.excluded>slow | ${test.groups.large}</test.groups.excluded>
+    <test.groups.large>cluster | browser | foreign-clients | ecosystem | kafka-peer | share-groups</test.groups.large>
     <!-- Integration test classes that run at a time, in the order of LongestFirst -->
     <test.classes.at.a.time>3</test.classes.at.a.time>
   </properties>
@@ -267,6 +268,33 @@
 
   <profiles>
     <profile>
+      <!-- Maven itself may run on 17; code is then compiled and tested on an installed JDK of 21 or newer. -->
+      <id>toolchain</id>
+      <activation>
+        <jdk>(,21)</jdk>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-toolchains-plugin</artifactId>
+            <version>3.2.0</version>
+            <configuration>
+              <version>[21,)</version>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>validate</phase>
+                <goals>
+                  <goal>select-jdk-toolchain</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- For .ci/run: Error Prone on all code, and NullAway on main code -->
       <id>lint</id>
       <build>
@@ -352,6 +380,15 @@
       <properties>
         <kafka.tools.skip>true</kafka.tools.skip>
       </properties>
+      <!-- A profile cannot remove the test libraries, but it can save the download of their dependencies. -->
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>${junit.version}</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
+          <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
+          <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
+          <dependency><groupId>io.vertx</groupId><artifactId>vertx-junit5</artifactId><version>${vertx.version}</version><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
+        </dependencies>
+      </dependencyManagement>
       <build>
         <pluginManagement>
           <plugins>
@@ -407,6 +444,13 @@
       <id>library</id>
       <properties>
         <client.classifier>plain</client.classifier>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Adds the unit and smoke tests that take several seconds. The profiles below override this one. -->
+      <id>slow</id>
+      <properties>
+        <test.groups.excluded>${test.groups.large}</test.groups.excluded>
       </properties>
     </profile>
     <profile>
@@ -641,23 +685,6 @@
                 <dependencyConvergence/>
               </rules>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Maven itself may run on 17; code is compiled and tested on the newest JDK of 21 or more that is installed. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <configuration>
-          <version>[21,)</version>
-        </configuration>
-        <executions>
-          <execution>
-            <phase>validate</phase>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
           </execution>
         </executions>
       </plugin>

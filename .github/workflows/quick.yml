@@ -23,4 +23,4 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
           cache: maven
-      - run: ./mvnw -B -ntp -Plint verify
+      - run: ./mvnw -B -ntp -Plint,slow verify

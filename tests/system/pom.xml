@@ -84,6 +84,56 @@
 
   <profiles>
     <profile>
+      <!-- Compiles only the integration tests that have the tag "smoke"; SmokeListTest checks the list. Each other profile of this file turns this one off. -->
+      <id>smoke</id>
+      <activation>
+        <activeByDefault>true</activeByDefault>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <testIncludes>
+                <include>%regex[(?!.*IT[.]java).*[.]java]</include>
+                <include>**/AccessIT.java</include>
+                <include>**/AdminIT.java</include>
+                <include>**/BackupIT.java</include>
+                <include>**/CommandsIT.java</include>
+                <include>**/ConsumerProtocolIT.java</include>
+                <include>**/DataProtocolIT.java</include>
+                <include>**/EarlierBackupIT.java</include>
+                <include>**/EarlierDataIT.java</include>
+                <include>**/GatewayHttpIT.java</include>
+                <include>**/GatewayIT.java</include>
+                <include>**/GatewayKeysIT.java</include>
+                <include>**/GatewayShareIT.java</include>
+                <include>**/GroupRulesIT.java</include>
+                <include>**/MetricsIT.java</include>
+                <include>**/MirrorIT.java</include>
+                <include>**/PackagedJarIT.java</include>
+                <include>**/ProduceConsumeIT.java</include>
+                <include>**/ReactiveClientIT.java</include>
+                <include>**/SchemaRegistryIT.java</include>
+                <include>**/TieredStorageIT.java</include>
+                <include>**/TransactionsIT.java</include>
+              </testIncludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- These need all classes. -->
+    <profile><id>lint</id></profile>
+    <profile><id>cluster</id></profile>
+    <profile><id>browser</id></profile>
+    <profile><id>foreign-clients</id></profile>
+    <profile><id>ecosystem</id></profile>
+    <profile><id>share-groups</id></profile>
+    <profile><id>kafka-peer</id></profile>
+    <profile><id>named-tests</id><activation><property><name>it.test</name></property></activation></profile>
+    <profile>
       <!-- A run of many seeds is long enough to profit from the optimizing compiler. -->
       <id>many-seeds</id>
       <activation>

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Processing in transactions continues through outages, and through records that hang or fail. */
+@Tag("slow")
 class ExactlyOnceTest extends ProcessingFixture {
 
     private static final OnFailure RULE = retry(3, Duration.ofMillis(10)).then(deadLetter("dead"));

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The promises of a processing that depend on real threads or a real coordinator. */
+@Tag("slow")
 class ProcessingContractTest extends ProcessingFixture {
 
     private static final Duration SHORT = Duration.ofMillis(1);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Collection;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.profile.GCProfiler;
@@ -20,6 +21,7 @@ import org.openjdk.jmh.runner.options.VerboseMode;
  * Runs each benchmark for a moment, so that none breaks unseen, and judges no time. With {@code -Djmh=REGEX} it measures those of that name, each in
  * JVMs of its own, and prints time and allocated bytes.
  */
+@Tag("slow")
 final class MicrobenchmarksTest {
 
     private static final String WANTED = System.getProperty("jmh", "");

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs each example against a node and checks its result. */
 @Tag("smoke")
+@Tag("slow")
 class ExamplesIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -17,10 +17,12 @@ import javax.tools.JavaCompiler;
 import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Programs that were written for Reactor Kafka 1.3.25 compile with other imports. */
+@Tag("slow")
 class ReactorKafkaProgramsTest {
 
     /** Each compiles by itself, with the imports and names of {@code reactor-kafka-program.txt}. */

@@ -29,11 +29,13 @@ import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Node 1 goes silent without closing its connections. The request timeout is an hour, so it ends no wait here. */
 @Timeout(120)
+@Tag("slow")
 final class SilentNodeTest {
 
     private static final ConnectionSecurity PLAINTEXT = new ConnectionSecurity(null, Optional.empty(), null);

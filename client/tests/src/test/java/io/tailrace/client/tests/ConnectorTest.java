@@ -43,6 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The SmallRye connector without a container. The Quarkus sample runs it in one. */
+@Tag("slow")
 class ConnectorTest extends InMemoryFixture {
 
     private static final String LONGS = "value.deserializer=" + LongDeserializer.class.getName();

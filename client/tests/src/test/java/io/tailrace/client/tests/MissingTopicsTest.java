@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Streams of, and writes to, a topic that does not exist, as after a typing error, or no longer exists. */
+@Tag("slow")
 class MissingTopicsTest extends InMemoryFixture {
 
     @ParameterizedTest

@@ -47,6 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The meters of failure rules, and outages of the services on the HTTP port. */
+@Tag("slow")
 class OutagesTest extends InMemoryFixture {
 
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The failures that a processing survives, and the errors that it reports when it ends. */
+@Tag("slow")
 class ProcessingFailuresTest extends InMemoryFixture {
     private static final int MAX_MESSAGE_BYTES = 1_048_588;
 

@@ -60,6 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** One node is backed up while it is used in many ways, and restored by the command. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("smoke")
+@Tag("slow")
 final class BackupIT {
 
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

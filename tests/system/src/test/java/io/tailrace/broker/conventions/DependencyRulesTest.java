@@ -24,6 +24,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
  * <p>Runs in the module that sees all others. The rules are checked from ordinary tests: ArchUnit's own engine finds none on JUnit 6, and
  * passes.
  */
+@Tag("slow")
 final class DependencyRulesTest {
 
     /** Where this test lies, with others. */

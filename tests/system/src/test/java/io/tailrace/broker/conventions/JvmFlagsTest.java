@@ -7,9 +7,11 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The JVM ignores a compile command that matches no class, so a renamed package would silently lose its flag. */
+@Tag("slow")
 final class JvmFlagsTest {
 
     private static final Pattern NAME = Pattern.compile("io\\.tailrace\\.[\\w.$]+");

@@ -21,9 +21,11 @@ import java.util.Map;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Limits the length of methods. Files have no limit, so that one state machine can stay in one file. */
+@Tag("slow")
 final class MethodLengthTest {
 
     private static final int MAX_MAIN_LINES = 80;

@@ -13,11 +13,13 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Rules for the source that no compiler knows, in place of a large style checker. Each failure names the file, the line and the replacement.
  */
+@Tag("slow")
 final class SourceRulesTest {
 
     private static final String[] PURE = {"protocol/src/main/", "log-store/src/main/", "cluster/src/main/"};

@@ -8,12 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The wall clock can step in either direction, so durations come from {@code SteadyClock}, {@code System.nanoTime} or
  * {@code performance.now}. Only the files that are listed here may read the wall clock.
  */
+@Tag("slow")
 final class WallClockTest {
 
     private static final String READ = "(currentTimeMillis\\b|\\bDate\\.now\\b"

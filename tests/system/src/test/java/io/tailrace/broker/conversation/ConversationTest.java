@@ -7,8 +7,10 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class ConversationTest {
 
     /** They would change or end the node, or are spoken between brokers only. */

@@ -19,6 +19,7 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.PfxOptions;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A node that sends its clients away must still finish their requests. Browsers use HTTP/2 only with TLS. */
 @Timeout(120)
+@Tag("slow")
 final class CloseAfterResponseTest {
 
     private final Vertx vertx = Vertx.vertx();

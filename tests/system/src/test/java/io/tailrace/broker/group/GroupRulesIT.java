@@ -72,6 +72,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The rules about groups that an operator sets, and offsets in every version of their requests, with stock clients and by hand. */
 @Timeout(180)
 @Tag("smoke")
+@Tag("slow")
 final class GroupRulesIT {
 
     @TempDir

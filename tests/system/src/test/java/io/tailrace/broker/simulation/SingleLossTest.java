@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * No single removed or changed file or object loses a record that has another copy. A run tries a seeded sample of the
  * faults; {@code -Dtailrace.faults=1000} tries all, and {@code -Dtailrace.fault=N} one. TieredRepairIT adds the backup.
  */
+@Tag("slow")
 final class SingleLossTest {
     private static final long SEED = Long.getLong("tailrace.seed", 1);
     private static final int MAX_FAULTS =

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Broken, slow, greedy and malicious clients lose their own connection, and do not affect other clients. */
+@Tag("slow")
 final class HostileClientsTest {
 
     private static final ConnectionLimits HASTY = new ConnectionLimits(1000, 1000, Map.of(), 600_000, 100, 100);

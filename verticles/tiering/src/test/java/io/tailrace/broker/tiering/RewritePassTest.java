@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 final class RewritePassTest {
     private static final Uuid STORE_ID = new Uuid(1, 2);
     private static final String OLD = "the old secret, which leaked";

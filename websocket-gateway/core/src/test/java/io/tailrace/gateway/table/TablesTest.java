@@ -20,12 +20,14 @@ import java.util.concurrent.Semaphore;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The tables of a node when their log fails or their memory runs out. */
 @Timeout(60)
+@Tag("slow")
 final class TablesTest {
     private final Vertx vertx = Vertx.vertx();
     private OnePartition log;
