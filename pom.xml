@@ -62,7 +62,7 @@
     <module>test-kit/quarkus</module>
     <module>test-kit/quarkus-deployment</module>
     <module>client/spring-boot-starter</module>
-    <module>client/spring-boot-test</module>
+    <module>test-kit/spring-boot-test</module>
     <module>client/tests</module>
     <module>examples/java</module>
     <module>packaging</module>

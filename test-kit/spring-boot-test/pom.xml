@@ -54,8 +54,8 @@
             </goals>
             <configuration>
               <sources>
-                <source>../../test-kit/samples/spring-boot/src/main/java</source>
-                <source>../../test-kit/samples/spring-boot/src/test/java</source>
+                <source>../samples/spring-boot/src/main/java</source>
+                <source>../samples/spring-boot/src/test/java</source>
               </sources>
             </configuration>
           </execution>
