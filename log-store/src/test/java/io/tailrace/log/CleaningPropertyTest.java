@@ -4,6 +4,7 @@ package io.tailrace.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A log that is compacted while it is written, cut, shortened and restarted, on a disk that loses its power at any moment. Each seed is a
  * run; {@code -Dtailrace.seed=N} runs one alone, {@code -Dtailrace.seeds=N} runs more.
  */
+@Tag("slow")
 class CleaningPropertyTest {
 
     private static final int STEPS = 600;

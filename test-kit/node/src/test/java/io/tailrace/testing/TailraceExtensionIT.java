@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests of an application, with the node as applications get it. */
 @ExtendWith({VertxExtension.class, TailraceExtension.class})
 @Tag("smoke")
+@Tag("slow")
 class TailraceExtensionIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

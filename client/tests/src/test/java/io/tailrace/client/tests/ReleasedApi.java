@@ -31,8 +31,9 @@ final class ReleasedApi {
     static final Path JAR = Path.of("src/test/resources/released-api.jar");
 
     /** The libraries' packages. Of the module for schemas, only the types that the client's signatures name are API. */
-    private static final String API = "io/tailrace/((client(/reactor|/messaging|/spring)?|schemas/client|testing(/spring)?)/[^/]+"
-            + "|schemas/(ParsedSchema|SchemaType|SchemaReference|InvalidDataException))\\.class";
+    private static final String API =
+            "io/tailrace/((client(/reactor|/messaging|/spring)?|schemas/client|testing(/spring)?)/[^/]+"
+                    + "|schemas/(ParsedSchema|SchemaType|SchemaReference|InvalidDataException))\\.class";
 
     /** Undoes the relocation in the released client jar, because the build compares classes before it relocates them. */
     private static final ClassMap ORIGINAL_NAMES = new ClassMap() {

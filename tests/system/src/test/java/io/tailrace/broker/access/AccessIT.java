@@ -80,6 +80,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS, SASL and access rules, with stock clients. A client of the plain listener is ANONYMOUS, and may do everything here. */
 @Tag("smoke")
+@Tag("slow")
 class AccessIT {
 
     @TempDir

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * transaction, a group, a user, and a deleted topic.
  */
 @Tag("smoke")
+@Tag("slow")
 final class EarlierBackupIT {
 
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

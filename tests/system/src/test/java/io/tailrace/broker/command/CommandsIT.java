@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands that talk to a cluster, against a node. */
 @Tag("smoke")
+@Tag("slow")
 class CommandsIT {
 
     @TempDir

@@ -21,6 +21,9 @@ final class SmokeListTest {
                 .map(source -> source.path().replaceFirst(".*/", "<include>**/") + "</include>")
                 .toList();
 
-        assertThat(includes).as("the profile smoke of tests/system").isNotEmpty().allMatch(pom::contains);
+        assertThat(includes)
+                .as("the profile smoke of tests/system")
+                .isNotEmpty()
+                .allMatch(pom::contains);
     }
 }

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Administration over HTTP, seen from the other side by Kafka's own admin client. */
 @Timeout(120)
 @Tag("smoke")
+@Tag("slow")
 final class AdminIT {
 
     @TempDir

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The metrics that a node exposes to Prometheus, after Kafka clients and a browser have used it. */
 @Timeout(120)
 @Tag("smoke")
+@Tag("slow")
 final class MetricsIT {
 
     private static final Pattern NAME = Pattern.compile("\\b((?:tailrace|jvm|process)_[a-z_]+)\\{");

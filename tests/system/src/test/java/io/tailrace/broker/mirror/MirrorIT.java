@@ -16,10 +16,12 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The source is another node. */
+@Tag("slow")
 final class MirrorIT extends SwitchCases {
     @Test
     void needsTheRightToAlterRulesToo(@TempDir Path dir) throws Exception {

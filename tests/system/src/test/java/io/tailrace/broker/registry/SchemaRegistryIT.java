@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The registry of one node, over HTTP and through its topic. Each test begins without the topic. */
 @Tag("smoke")
+@Tag("slow")
 class SchemaRegistryIT {
 
     private static final String TOPIC = "_schemas";

@@ -53,6 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One node with a remote store, as stock clients see it. */
+@Tag("slow")
 final class TieredStorageIT {
     @TempDir
     private Path dir;

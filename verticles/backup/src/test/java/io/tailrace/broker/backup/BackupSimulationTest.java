@@ -27,12 +27,14 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The real runs, copiers and sweeps on a model of logs and a store with faults, from one seed. Controllers change and overlap, and hours pass.
  * {@code -Dtailrace.seeds=100000} runs more seeds. {@code -Dtailrace.seed=N} repeats one, or names the first of them.
  */
+@Tag("slow")
 final class BackupSimulationTest {
 
     private static final int DEFAULT_SEEDS = Boolean.getBoolean("tailrace.test.all") ? 100 : 15;

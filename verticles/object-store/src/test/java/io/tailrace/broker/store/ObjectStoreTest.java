@@ -38,6 +38,7 @@ import software.amazon.awssdk.http.SdkHttpRequest;
  * The behaviour that a directory and a bucket share, and the faults of buckets. {@code -Dtailrace.s3.endpoint=URL} runs the common tests against
  * that server; it needs a bucket named {@code bucket}, the key {@code test} and the secret {@code test-secret}.
  */
+@Tag("slow")
 final class ObjectStoreTest {
 
     private static final long TIMEOUT_MS = 60_000;

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Nodes are added, start, crash, get cut off and lose their disks at random, while greetings interleave and get lost. A cluster
  * may begin only when no disk of an earlier one is left.
  */
+@Tag("slow")
 class FormationSimulationTest {
 
     private static final int SEEDS = 400;

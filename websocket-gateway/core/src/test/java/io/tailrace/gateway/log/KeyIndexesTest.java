@@ -40,6 +40,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The index against a log that changes its leader, loses committed records and deletes old ones. */
 @Timeout(120)
+@Tag("slow")
 final class KeyIndexesTest {
 
     private static final PartitionKey PARTITION = new PartitionKey(Uuid.ONE_UUID, "t", 0);

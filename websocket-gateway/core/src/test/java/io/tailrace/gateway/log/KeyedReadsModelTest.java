@@ -15,11 +15,13 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.compress.Compression;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Real subscriptions, tails, links and their server, on simulated threads and logs. */
+@Tag("slow")
 final class KeyedReadsModelTest {
 
     private static final Vertx VERTX = Vertx.vertx();

@@ -15,9 +15,11 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the lists and signals of simulated nodes with one table of all members. {@code -Dtailrace.seeds} runs more seeds. */
+@Tag("slow")
 final class RoomsModelTest {
 
     private static final int FIRST_SEED = Integer.getInteger("tailrace.seed", 1);

@@ -15,9 +15,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever a client sends, the parsers return a frame or explain why it is invalid. */
+@Tag("slow")
 final class StrangeFramesTest {
 
     private static final int TRIES = 30_000;
