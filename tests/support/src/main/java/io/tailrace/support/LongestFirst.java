@@ -27,7 +27,6 @@ public final class LongestFirst implements ClassOrderer {
             "ClusterSlipsIT",
             "SlipsIT",
             "EverythingIT",
-            "OverloadIT",
             "ShareMeasuresIT",
             "TieredStorageIT",
             "ClockStepsIT",
@@ -36,6 +35,8 @@ public final class LongestFirst implements ClassOrderer {
             "ClusterTransactionsIT",
             "ScalingIT",
             "ClusterGroupsIT",
+            // Far from SharedAddressIT, because each opens thousands of sockets in this JVM.
+            "OverloadIT",
             "ReplicationIT",
             "ClusterIT",
             "RollingIT",
