@@ -35,7 +35,7 @@ final class MethodLengthTest {
 
     /** The methods that are older than the limit, with their lengths. They must not grow. */
     private static final Map<String, Integer> EXEMPT =
-            Map.of("JsonTranslator.keyword", 85, "MetadataRecordCodec.writeBody", 103, "ServerFrames.json", 82);
+            Map.of("JsonTranslator.keyword", 85, "MetadataRecordCodec.writeBody", 103);
 
     @Test
     void mainMethodsAreShort() throws IOException {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicReference;
 import io.tailrace.cluster.metadata.MetadataView;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -21,21 +23,39 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
  * node's configuration.
  *
  * @param configured returns the configured passwords by user, which may change while the node runs
+ * @param lastSeal is kept because each JWT of an issuer needs the same seal, from which its key derives
  */
-record Passwords(MetadataView metadata, Supplier<Map<String, String>> configured) {
+record Passwords(MetadataView metadata, Supplier<Map<String, String>> configured, AtomicReference<@Nullable Seal> lastSeal) {
 
     /** The delay before a refusal, which slows down guessing. Kafka's {@code connection.failed.authentication.delay.ms}. */
     static final long REFUSAL_DELAY_MS = 100;
 
     private static final String MAC_ALGORITHM = "HmacSHA256";
 
+    /** A MAC with everything that it depends on. */
+    record Seal(Map<String, String> credentials, byte[] secret, byte[] text, byte[] mac) {
+
+        /** Omits the credentials. */
+        @Override
+        public String toString() {
+            return "Seal";
+        }
+    }
+
+    Passwords(MetadataView metadata, Supplier<Map<String, String>> configured) {
+        this(metadata, configured, new AtomicReference<>());
+    }
+
     Optional<ScramCredential> scram(String user, ScramMechanism mechanism) {
-        return Optional.ofNullable(metadata.image()
-                        .access()
-                        .credentials()
-                        .getOrDefault(user, Map.of())
-                        .get(mechanism.mechanismName()))
-                .map(ScramCredentialUtils::credentialFromString);
+        return scram(credentials(user), mechanism);
+    }
+
+    private static Optional<ScramCredential> scram(Map<String, String> credentials, ScramMechanism mechanism) {
+        return Optional.ofNullable(credentials.get(mechanism.mechanismName())).map(ScramCredentialUtils::credentialFromString);
+    }
+
+    private Map<String, String> credentials(String user) {
+        return metadata.image().access().credentials().getOrDefault(user, Map.of());
     }
 
     /**
@@ -45,10 +65,23 @@ record Passwords(MetadataView metadata, Supplier<Map<String, String>> configured
      * @param secret the cluster's secret, which prevents offline guessing of the password from a MAC
      */
     Optional<byte[]> seal(String user, byte[] secret, byte[] text) {
+        if (configured.get().containsKey(user)) {
+            return Optional.empty();
+        }
+        Map<String, String> credentials = credentials(user);
+        Seal last = lastSeal.get();
+        if (last != null && last.credentials.equals(credentials) && Arrays.equals(last.secret, secret) && MessageDigest.isEqual(text, last.text)) {
+            return Optional.of(last.mac.clone());
+        }
+        Optional<byte[]> mac = mac(credentials, secret, text);
+        mac.ifPresent(it -> lastSeal.set(new Seal(credentials, secret.clone(), text.clone(), it.clone())));
+        return mac;
+    }
+
+    private static Optional<byte[]> mac(Map<String, String> credentials, byte[] secret, byte[] text) {
         return Arrays.stream(ScramMechanism.values())
-                .flatMap(mechanism -> scram(user, mechanism).stream())
+                .flatMap(mechanism -> scram(credentials, mechanism).stream())
                 .findFirst()
-                .filter(kept -> !configured.get().containsKey(user))
                 .map(kept -> {
                     try {
                         Mac mac = Mac.getInstance(MAC_ALGORITHM);

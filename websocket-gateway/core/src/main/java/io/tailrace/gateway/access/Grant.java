@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.access;
 
+import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.gateway.session.KeyScope;
@@ -35,10 +36,11 @@ public record Grant(
 
     public static List<Grant> ofEach(
             List<String> topics, boolean reads, boolean writes, @Nullable KeyScope keys, List<String> groups) {
-        return (topics.isEmpty() ? List.of(ANY) : topics)
-                .stream()
-                        .map(topic -> new Grant(topic, reads, writes, keys, groups, false))
-                        .toList();
+        List<Grant> grants = new ArrayList<>(topics.size());
+        for (String topic : topics.isEmpty() ? List.of(ANY) : topics) {
+            grants.add(new Grant(topic, reads, writes, keys, groups, false));
+        }
+        return List.copyOf(grants);
     }
 
     /** Returns a grant that only appends to the streams of this grant's topics and keys. */

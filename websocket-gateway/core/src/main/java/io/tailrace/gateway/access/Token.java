@@ -277,10 +277,15 @@ public record Token(
 
     /** Whether the token allows this operation. The ACLs must allow it too. */
     boolean covers(AclOperation operation, ResourceType type, String resource) {
-        return type == ResourceType.TOPIC
-                && !resource.equals(REVOCATIONS_TOPIC)
-                && !(operation == AclOperation.WRITE && SystemTopics.contains(resource))
-                && grants.stream().anyMatch(it -> it.covers(operation, resource));
+        if (type != ResourceType.TOPIC || resource.equals(REVOCATIONS_TOPIC) || (operation == AclOperation.WRITE && SystemTopics.contains(resource))) {
+            return false;
+        }
+        for (Grant grant : grants) {
+            if (grant.covers(operation, resource)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns true if one grant names both this consumer or share group and the topic that its member reads. */

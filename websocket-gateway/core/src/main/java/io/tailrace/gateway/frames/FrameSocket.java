@@ -307,8 +307,6 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
         int length = content.readableBytes() + (before == null ? 0 : before.length);
         if (length > maxBytes) {
             close(TOO_BIG, "a message has at most " + maxBytes + " bytes");
-        } else if (before == null && frame.isFinalFragment() && text && !packed) {
-            onText(content.nioBuffer());
         } else {
             byte[] bytes = joined(before, content);
             begun = frame.isFinalFragment() ? null : bytes;
@@ -331,7 +329,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
             }
         }
         if (text) {
-            onText(ByteBuffer.wrap(bytes));
+            onText(bytes);
         } else {
             listener.onBinary(bytes);
         }
@@ -341,9 +339,11 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
      * Passes a text message to the listener. Invalid UTF-8 closes the socket instead, because decoding would silently
      * corrupt it (RFC 6455, section 8.1).
      */
-    private void onText(ByteBuffer bytes) {
-        if (Utf8.isValid(bytes)) {
-            listener.onText(StandardCharsets.UTF_8.decode(bytes).toString());
+    private void onText(byte[] bytes) {
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        // Decoding turns each invalid sequence into the replacement character.
+        if (text.indexOf('\uFFFD') < 0 || Utf8.isValid(ByteBuffer.wrap(bytes))) {
+            listener.onText(text);
         } else {
             close(BAD_DATA, "a text message must be UTF-8");
         }

@@ -198,8 +198,7 @@ public final class SocketWriter implements FrameWriter {
         if (bytes != null) {
             send(new Message(BINARY, bytes, Unpooled.EMPTY_BUFFER));
         } else {
-            byte[] text = ServerFrames.text(frame).getBytes(StandardCharsets.UTF_8);
-            send(new Message(TEXT, text, Unpooled.EMPTY_BUFFER));
+            send(new Message(TEXT, ServerFrames.utf8(frame), Unpooled.EMPTY_BUFFER));
         }
     }
 

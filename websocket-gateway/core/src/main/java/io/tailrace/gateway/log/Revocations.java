@@ -122,6 +122,9 @@ public final class Revocations {
     }
 
     public boolean isRevoked(Token token) {
+        if (revokedAtMs.isEmpty()) {
+            return false;
+        }
         Long revokedAt = revokedAtMs.get(new User(token.maker(), token.holder()));
         return (revokedAt != null && token.isEndedBy(revokedAt))
                 || token.issuedMs() <= revokedAtMs.getOrDefault(EVERYONE, Long.MIN_VALUE);

@@ -45,14 +45,9 @@ public final class HttpAuthenticator {
     private static final String PROTOCOLS = "sec-websocket-protocol";
     private static final int UNAUTHORIZED = 401;
 
-    /**
-     * A token with this many dots is a JWT, which consists of a header, claims and a signature. The gateway's original
-     * token format has only one dot.
-     */
-    private static final int DOTS_IN_JWT = 2;
-
     private final Access access;
     private final EndUsers users;
+    private final Jwt jwt;
 
     private final PasswordCache passwords;
 
@@ -76,6 +71,7 @@ public final class HttpAuthenticator {
         this.users = users;
         this.access = access;
         this.passwords = new PasswordCache(access);
+        this.jwt = new Jwt(access);
     }
 
     /** Returns the identity of a client without a login: that of its certificate, or anonymous. */
@@ -178,13 +174,13 @@ public final class HttpAuthenticator {
     }
 
     private Optional<Token> open(String text) {
-        return Jwt.isOne(text) ? Jwt.open(text, access, System.currentTimeMillis()) : Token.open(text, access);
+        return Jwt.isOne(text) ? jwt.open(text, System.currentTimeMillis()) : Token.open(text, access);
     }
 
     /** Verifies a token of this cluster or of the identity provider. A failure has a message for the client. */
     public Future<Visitor> bearer(String token, String host) {
         Future<Visitor> bearer;
-        if (token.chars().filter(it -> it == '.').count() == DOTS_IN_JWT && !Jwt.isOne(token)) {
+        if (Jwt.hasThreeParts(token) && !Jwt.isOne(token)) {
             bearer = access.bearer(token)
                     .map(it -> new Visitor(it.principal(), host, access, Optional.empty(), it.untilMs()));
         } else if (users.revocations().isLoaded()) {

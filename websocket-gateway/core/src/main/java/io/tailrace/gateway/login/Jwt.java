@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.login;
 
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -28,7 +30,11 @@ public final class Jwt {
 
     private static final String ALGORITHM = "HS256";
     private static final String MAC = "HmacSHA256";
+    private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
     private static final String HEADER = encode(JsonObject.of("alg", ALGORITHM, "typ", "JWT"));
+
+    /** The headers that most libraries write. They need not be parsed. */
+    private static final Set<String> USUAL_HEADERS = Set.of(HEADER, encode(JsonObject.of("typ", "JWT", "alg", ALGORITHM)), encode(JsonObject.of("alg", ALGORITHM)));
 
     /**
      * The text that is signed with a user's credential to derive the user's JWT key. It is not valid Base64, so it can
@@ -42,16 +48,30 @@ public final class Jwt {
      */
     private static final long MAX_SKEW_MS = 5_000;
 
-    private Jwt() {}
+    private final Access access;
+
+    /** The MAC of the last token's issuer, and the seal from which its key derives. Most tokens have the same issuer. */
+    private @Nullable Mac issuerMac;
+
+    private byte[] issuerSeal = {};
+
+    /** Creates a verifier of tokens, for one thread. */
+    Jwt(Access access) {
+        this.access = access;
+    }
 
     /**
      * Returns the key with which a user's JWTs are signed; its UTF-8 bytes are the HMAC key. Empty if not all nodes
      * have the user's credential.
      */
     public static Optional<String> key(String user, Access access) {
+        return access.sign(user, KEY_LABEL).map(Jwt::key);
+    }
+
+    private static String key(byte[] seal) {
         // Derive the key with another HMAC, because the signature is empty on a node without authentication, and an
         // HMAC key must not be empty.
-        return access.sign(user, KEY_LABEL).map(seal -> encode(mac(KEY_LABEL, seal)));
+        return encode(mac(KEY_LABEL).doFinal(seal));
     }
 
     /**
@@ -59,12 +79,21 @@ public final class Jwt {
      * sign with asymmetric keys.
      */
     public static boolean isOne(String text) {
-        String[] parts = text.split("\\.", -1);
+        if (!hasThreeParts(text)) {
+            return false;
+        }
+        String header = text.substring(0, text.indexOf('.'));
         try {
-            return parts.length == 3 && ALGORITHM.equals(decode(parts[0]).any("alg"));
+            return USUAL_HEADERS.contains(header) || ALGORITHM.equals(decode(header).any("alg"));
         } catch (BadFrameException garbled) {
             return false;
         }
+    }
+
+    /** Returns true if the text has the form of any JWT. The gateway's original token format has two parts. */
+    static boolean hasThreeParts(String text) {
+        int second = text.indexOf('.', text.indexOf('.') + 1);
+        return second >= 0 && text.indexOf('.', second + 1) < 0;
     }
 
     public static Optional<String> sign(Token token, Access access) {
@@ -81,7 +110,7 @@ public final class Jwt {
             claims.put("data", new JsonObject(token.data()));
         }
         String signed = HEADER + "." + encode(claims);
-        return signature(signed, token.maker(), access).map(signature -> signed + "." + signature);
+        return new Jwt(access).signature(signed, token.maker()).map(signature -> signed + "." + new String(signature, US_ASCII));
     }
 
     private static JsonObject json(Grant grant) {
@@ -107,13 +136,12 @@ public final class Jwt {
      * @return empty if the signature is wrong
      * @throws BadFrameException if a claim is invalid
      */
-    public static Optional<Token> open(String text, Access access, long nowMs) {
+    Optional<Token> open(String text, long nowMs) {
         int dot = text.lastIndexOf('.');
         JsonFields claims = decode(text.substring(text.indexOf('.') + 1, dot));
         String issuer = claims.text("iss");
         byte[] given = text.substring(dot + 1).getBytes(US_ASCII);
-        return signature(text.substring(0, dot), issuer, access)
-                .filter(right -> MessageDigest.isEqual(right.getBytes(US_ASCII), given))
+        return signature(text.substring(0, dot), issuer).filter(right -> MessageDigest.isEqual(right, given))
                 .map(right -> token(issuer, claims, nowMs));
     }
 
@@ -150,15 +178,24 @@ public final class Jwt {
         throw new BadFrameException("\"" + name + "\" must be a time in seconds since 1970");
     }
 
-    private static Optional<String> signature(String signed, String issuer, Access access) {
-        return key(issuer, access).map(key -> encode(mac(key.getBytes(UTF_8), signed.getBytes(UTF_8))));
+    /** Returns the signature in Base64. The seal is fetched each time, so a new password takes effect at once. */
+    private Optional<byte[]> signature(String signed, String issuer) {
+        return access.sign(issuer, KEY_LABEL).map(seal -> BASE64.encode(macOf(seal).doFinal(signed.getBytes(UTF_8))));
     }
 
-    private static byte[] mac(byte[] key, byte[] text) {
+    private Mac macOf(byte[] seal) {
+        if (issuerMac == null || !MessageDigest.isEqual(seal, issuerSeal)) {
+            issuerMac = mac(key(seal).getBytes(UTF_8));
+            issuerSeal = seal;
+        }
+        return issuerMac;
+    }
+
+    private static Mac mac(byte[] key) {
         try {
             Mac mac = Mac.getInstance(MAC);
             mac.init(new SecretKeySpec(key, MAC));
-            return mac.doFinal(text);
+            return mac;
         } catch (GeneralSecurityException missing) {
             throw new IllegalStateException("every JVM has " + MAC, missing);
         }
@@ -169,7 +206,7 @@ public final class Jwt {
     }
 
     private static String encode(byte[] bytes) {
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+        return BASE64.encodeToString(bytes);
     }
 
     private static JsonFields decode(String part) {

@@ -39,6 +39,7 @@ public record TokenRequest(
 
     private static final Set<String> FIELDS =
             Set.of("user", "name", "grants", "topics", "access", "seconds", "keys", "groups", "data", "rate");
+    private static final Set<String> ACCESS = Set.of("read", "write", "append", "all");
     private static final Set<String> GRANT_FIELDS = Set.of("topic", "access", "keys", "groups");
 
     /** Parses the body of a token request. */
@@ -88,7 +89,7 @@ public record TokenRequest(
     }
 
     static List<Grant> grants(JsonFields fields) {
-        if (fields.has("grants") && Stream.of("topics", "access", "keys").anyMatch(fields::has)) {
+        if (fields.has("grants") && (fields.has("topics") || fields.has("access") || fields.has("keys"))) {
             throw new BadFrameException("with \"grants\", each grant has its own \"topic\", \"access\" and \"keys\"");
         }
         List<Grant> grants = new ArrayList<>();
@@ -107,11 +108,11 @@ public record TokenRequest(
 
     private static List<Grant> grants(List<String> topics, JsonFields fields) {
         String access = fields.has("access") ? fields.text("access") : "all";
-        if (!Set.of("read", "write", "append", "all").contains(access)) {
+        if (!ACCESS.contains(access)) {
             throw new BadFrameException("\"access\" must be \"read\", \"write\", \"append\" or \"all\"");
         }
         List<String> groups =
-                fields.list("groups").stream().map(it -> name("groups", it)).toList();
+                names(fields, "groups");
         if (!groups.isEmpty() && fields.has("keys")) {
             throw new BadFrameException(
                     "\"groups\" does not go with \"keys\": members of a group get the records of all keys");
@@ -132,7 +133,7 @@ public record TokenRequest(
 
     private static List<String> topics(JsonFields fields) {
         List<String> topics =
-                fields.list("topics").stream().map(it -> name("topics", it)).toList();
+                names(fields, "topics");
         if (fields.has("topics") && topics.isEmpty()) {
             throw new BadFrameException("\"topics\" must name some; a token with \"keys\":[] opens no record");
         }
@@ -160,13 +161,26 @@ public record TokenRequest(
                                 : key(one));
             }
         }
-        if (Stream.concat(whole.stream(), begun.stream())
-                        .mapToInt(text -> text.getBytes(StandardCharsets.UTF_8).length)
-                        .sum()
-                > MAX_KEY_BYTES) {
+        if (utf8Bytes(whole) + utf8Bytes(begun) > MAX_KEY_BYTES) {
             throw new BadFrameException("\"keys\" are too long for a token; end them with * to stand for many");
         }
         return KeyScope.of(whole, begun);
+    }
+
+    private static int utf8Bytes(Set<String> texts) {
+        int bytes = 0;
+        for (String text : texts) {
+            bytes += text.getBytes(StandardCharsets.UTF_8).length;
+        }
+        return bytes;
+    }
+
+    private static List<String> names(JsonFields fields, String field) {
+        List<String> names = new ArrayList<>();
+        for (Object name : fields.list(field)) {
+            names.add(name(field, name));
+        }
+        return names;
     }
 
     private static String key(Object one) {

@@ -73,7 +73,7 @@ public record Filter(
     }
 
     public boolean isAll() {
-        return equals(ALL);
+        return !restrictsKey() && headers.isEmpty() && fields.isEmpty();
     }
 
     /** Returns the estimated heap of the texts and tests that the client has chosen. Only a frame's size limits them. */
@@ -93,6 +93,9 @@ public record Filter(
 
     /** Restricts the filter to some keys. Returns null if no record could match. */
     public @Nullable Filter within(KeyScope scope) {
+        if (key != null && keyPrefix == null && keys == null) {
+            return scope.contains(key) ? this : null;
+        }
         KeyScope left = scope;
         if (key != null) {
             left = new KeyScope(Set.of(key), Set.of()).within(left);

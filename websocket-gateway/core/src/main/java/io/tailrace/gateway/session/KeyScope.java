@@ -20,10 +20,14 @@ import org.jspecify.annotations.Nullable;
 public record KeyScope(Set<ByteBuffer> keys, Set<ByteBuffer> beginnings) {
 
     public KeyScope {
-        Set<ByteBuffer> all = beginnings;
-        Set<ByteBuffer> shortest = without(all, it -> isCovered(it, others(all, it)));
-        keys = Set.copyOf(without(keys, it -> isCovered(it, shortest)));
-        beginnings = Set.copyOf(shortest);
+        if (!beginnings.isEmpty()) {
+            Set<ByteBuffer> all = beginnings;
+            Set<ByteBuffer> shortest = without(all, it -> isCovered(it, others(all, it)));
+            keys = without(keys, it -> isCovered(it, shortest));
+            beginnings = shortest;
+        }
+        keys = Set.copyOf(keys);
+        beginnings = Set.copyOf(beginnings);
     }
 
     private static Set<ByteBuffer> without(Collection<ByteBuffer> all, Predicate<ByteBuffer> left) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.utils.Utils;
@@ -28,7 +29,11 @@ public sealed interface Partitions {
 
         @Override
         public List<Integer> among(int count) {
-            return IntStream.range(0, count).boxed().toList();
+            List<Integer> all = new ArrayList<>(count);
+            for (int partition = 0; partition < count; partition++) {
+                all.add(partition);
+            }
+            return all;
         }
     }
 

@@ -48,6 +48,7 @@ public record ResumeToken(Uuid topicId, List<Mark> marks) {
     private static final int MAX_COMPACT_MARK_BYTES = 28;
     private static final int HEAD_BYTES = 17;
     private static final int MARK_BYTES = 24;
+    private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
 
     /** The position in one partition. */
     public record Mark(int partition, Position position, long timestampMs) {}
@@ -74,7 +75,7 @@ public record ResumeToken(Uuid topicId, List<Mark> marks) {
                 ByteUtils.writeUnsignedVarlong(mark.timestampMs, bytes);
             }
         }
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(bytes.array(), bytes.position()));
+        return BASE64.encodeToString(Arrays.copyOf(bytes.array(), bytes.position()));
     }
 
     public String text() {
@@ -86,7 +87,7 @@ public record ResumeToken(Uuid topicId, List<Mark> marks) {
                     .putLong(mark.position.offset())
                     .putLong(mark.timestampMs);
         }
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
+        return BASE64.encodeToString(bytes.array());
     }
 
     /** Parses a token; empty if the text is not one. */

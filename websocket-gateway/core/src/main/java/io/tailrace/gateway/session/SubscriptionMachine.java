@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
+import java.util.SortedMap;
 import io.tailrace.cluster.machine.Machine;
 import io.tailrace.gateway.session.Place.Phase;
 import java.util.ArrayList;
@@ -226,8 +227,20 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     }
 
     private void onOpened(Map<Integer, StartPoint> starts) {
-        new TreeMap<>(starts).forEach(this::add);
+        (starts instanceof SortedMap ? starts : new TreeMap<>(starts)).forEach(this::addInitial);
         openIfAnswered();
+    }
+
+    /** The position of a resuming client needs no look-up, because its first read checks it. */
+    private void addInitial(int partition, StartPoint start) {
+        if (!opened && start instanceof StartPoint.At at) {
+            Place place = new Place(partition, start, false);
+            places.put(partition, place);
+            place.moveTo(at.position());
+            phase(place, Phase.WAITING);
+        } else {
+            add(partition, start);
+        }
     }
 
     private void onAdded(Map<Integer, StartPoint> starts) {

@@ -194,7 +194,8 @@ public final class SubscriptionHost implements TailMember, Delivery {
     private void charge() {
         int partitions =
                 Math.max(machine.ownPartitions(), Delivery.partitionsWithRecords(view.filter(), subscribedPartitions));
-        if (confirmed && partitions != chargedPartitions) {
+        // A resume frees its partitions one by one, so the charge falls only when the reads have ended.
+        if (confirmed && (partitions > chargedPartitions || (partitions < chargedPartitions && !machine.isReading()))) {
             chargedPartitions = partitions;
             memory.resize(Delivery.heapBytes(view.filter(), partitions));
         }
@@ -249,11 +250,19 @@ public final class SubscriptionHost implements TailMember, Delivery {
             return;
         }
         Map<Integer, Position> positions = positions();
-        long sum = positions.values().stream().mapToLong(Position::offset).sum();
+        long sum = sumOfOffsets(positions);
         if (confirmed && sum != reportedSum) {
             reportedSum = sum;
             outlet.advanced(positions);
         }
+    }
+
+    private static long sumOfOffsets(Map<Integer, Position> positions) {
+        long sum = 0;
+        for (Position position : positions.values()) {
+            sum += position.offset();
+        }
+        return sum;
     }
 
     /** Whether the subscription has ended, for example because the client unsubscribed or disconnected. */
@@ -409,13 +418,12 @@ public final class SubscriptionHost implements TailMember, Delivery {
 
     private void obey(SubscriptionEffect<Buffer> effect) {
         switch (effect) {
-            case SubscriptionEffect.Locate<Buffer> it ->
-                loop.reads().locate(key(it.partition()), it.start()).onSuccess(this::on);
+            case SubscriptionEffect.Locate<Buffer> it -> loop.reads().locate(key(it.partition()), it.start()).onSuccess(this::on);
             case SubscriptionEffect.TellOpened<Buffer> it -> {
                 Map<Integer, Position> positions = machine.positions();
                 confirmed = true;
                 reportedSum =
-                        positions.values().stream().mapToLong(Position::offset).sum();
+                        sumOfOffsets(positions);
                 outlet.opened(positions);
             }
             case SubscriptionEffect.TellAdded<Buffer> it -> outlet.added(it.partition(), it.position());

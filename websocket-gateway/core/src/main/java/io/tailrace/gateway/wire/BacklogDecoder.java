@@ -56,7 +56,14 @@ public final class BacklogDecoder {
      *
      * @param grant the chunk's size limit; a larger first record is still included
      */
-    public record Reader(View view, Position from, Credit.Grant grant) {}
+    public record Reader(View view, Position from, Credit.Grant grant) {
+
+        /** Each read hashes a reader several times, and the generated method is slow until the JVM has optimized it. */
+        @Override
+        public int hashCode() {
+            return ((view.hashCode() * 31 + Long.hashCode(from.offset())) * 31 + grant.records()) * 31 + grant.bytes();
+        }
+    }
 
     private static final class Sink {
         private final Reader reader;
@@ -105,7 +112,7 @@ public final class BacklogDecoder {
         for (Reader reader : readers) {
             for (Excerpt excerpt : excerpts) {
                 if (excerpt.holds(reader.from)) {
-                    decoder.add(new Sink(reader));
+                    decoder.add(new Sink(reader), excerpts);
                     break;
                 }
             }
@@ -113,9 +120,13 @@ public final class BacklogDecoder {
         return decoder.decode(excerpts);
     }
 
-    private void add(Sink sink) {
+    private void add(Sink sink, List<Excerpt> excerpts) {
         sinks.add(sink);
         open++;
+        ByteBuffer key = sink.reader.view.filter().key();
+        if (key != null && lack(excerpts, key)) {
+            return; // as in all partitions but one
+        }
         List<KeyIndex.Entry> entries = KeyIndex.entries(sink.reader.view.filter());
         if (entries.isEmpty()) {
             others.add(sink);
@@ -124,13 +135,23 @@ public final class BacklogDecoder {
                 entry -> byKey.computeIfAbsent(entry, it -> new ArrayList<>(1)).add(sink));
     }
 
+    private static boolean lack(List<Excerpt> excerpts, ByteBuffer key) {
+        int hash = key.hashCode();
+        for (int i = 0; i < excerpts.size(); i++) {
+            if (excerpts.get(i).mayHaveKey(hash)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     private Pass decode(List<Excerpt> excerpts) {
         if (others.isEmpty()) {
             scan.restrictTo(byKey);
         }
         scan.run(excerpts, this::take);
         Position end = scan.position();
-        Map<Reader, Chunk<Buffer>> chunks = new LinkedHashMap<>();
+        Map<Reader, Chunk<Buffer>> chunks = LinkedHashMap.newLinkedHashMap(sinks.size());
         for (Sink sink : sinks) {
             Position next = sink.stop == null ? end : sink.stop;
             if (next.offset() > sink.offset()) {

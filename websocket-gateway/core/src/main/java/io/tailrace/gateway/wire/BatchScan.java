@@ -206,7 +206,11 @@ public final class BatchScan {
 
     private long firstWanted(long from, Visitor visitor) {
         long first = visitor.firstWanted(from);
-        return candidates == null ? first : Objects.requireNonNullElse(candidates.ceiling(first), Long.MAX_VALUE);
+        if (candidates == null) {
+            return first;
+        }
+        Long candidate = candidates.ceiling(first);
+        return candidate == null ? Long.MAX_VALUE : candidate;
     }
 
     private void moveTo(long nextOffset, int lastEpoch) {

@@ -34,6 +34,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientFrames {
 
+    private static final Set<String> SUBSCRIPTION = Set.of(
+                        "type",
+                        "id",
+                        "topic",
+                        "partitions",
+                        "keyPartitions",
+                        "group",
+                        "from",
+                        "filter",
+                        "mode",
+                        "everyMs",
+                        "format",
+                        "credit",
+                        "decode",
+                        "compact",
+                        "presence");
+
     private static final Set<String> RECORD = Set.of("partition", "key", "value", "headers", "encode", "timestamp");
 
     /**
@@ -81,22 +98,7 @@ public final class ClientFrames {
             case "share" -> ShareFrames.share(fields);
             case "answer" -> ShareFrames.answer(fields);
             case "sub" ->
-                subscribe(fields.only(Set.of(
-                        "type",
-                        "id",
-                        "topic",
-                        "partitions",
-                        "keyPartitions",
-                        "group",
-                        "from",
-                        "filter",
-                        "mode",
-                        "everyMs",
-                        "format",
-                        "credit",
-                        "decode",
-                        "compact",
-                        "presence")));
+                subscribe(fields.only(SUBSCRIPTION));
             case "table" -> table(fields);
             case "watch" -> {
                 fields.only(Set.of("type", "id", "topic", "key", "signals"));
@@ -190,11 +192,20 @@ public final class ClientFrames {
 
     /** Checks a client's name, which operators see in lists and logs. */
     public static String name(String name) {
-        if (name.isBlank() || name.length() > MAX_NAME_LENGTH || name.chars().anyMatch(Character::isISOControl)) {
+        if (name.isBlank() || name.length() > MAX_NAME_LENGTH || hasControlCharacter(name)) {
             throw new BadFrameException(
                     "\"name\" must have 1 to " + MAX_NAME_LENGTH + " characters, and no control characters");
         }
         return name;
+    }
+
+    private static boolean hasControlCharacter(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isISOControl(text.charAt(i))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static long producer(JsonFields fields) {

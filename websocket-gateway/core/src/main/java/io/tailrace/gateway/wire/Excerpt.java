@@ -120,14 +120,30 @@ public final class Excerpt {
         NavigableSet<Long> offsets = new TreeSet<>();
         for (ByteBuffer key : keys) {
             int hash = key.hashCode();
-            int found = Arrays.binarySearch(entries, (long) hash << Integer.SIZE);
-            for (int i = found < 0 ? -found - 1 : found;
-                    i < entries.length && entries[i] >> Integer.SIZE == hash;
+            for (int i = firstIndex(entries, hash); hasHash(entries, i, hash);
                     i++) {
                 offsets.add(from.offset() + (int) entries[i]);
             }
         }
         return offsets;
+    }
+
+    /** Returns false if it is known that no record has a key with this hash. Call it on a worker thread. */
+    boolean mayHaveKey(int hash) {
+        if (!isShared) {
+            return batches.hasRemaining();
+        }
+        long[] entries = table();
+        return hasHash(entries, firstIndex(entries, hash), hash);
+    }
+
+    private static int firstIndex(long[] entries, int hash) {
+        int found = Arrays.binarySearch(entries, (long) hash << Integer.SIZE);
+        return found < 0 ? -found - 1 : found;
+    }
+
+    private static boolean hasHash(long[] entries, int index, int hash) {
+        return index < entries.length && entries[index] >> Integer.SIZE == hash;
     }
 
     private synchronized long[] table() {

@@ -24,6 +24,8 @@ public final class Filters {
 
     private static final int MAX_PATH_LENGTH = 200;
 
+    private static final Set<String> FIELDS = Set.of("key", "keyPrefix", "headers", "json");
+
     private Filters() {}
 
     public static Filter of(@Nullable Object filter) {
@@ -33,7 +35,7 @@ public final class Filters {
         if (!(filter instanceof JsonObject object)) {
             throw new BadFrameException("\"filter\" must be an object");
         }
-        JsonFields fields = new JsonFields(object).only(Set.of("key", "keyPrefix", "headers", "json"));
+        JsonFields fields = new JsonFields(object).only(FIELDS);
         List<HeaderTest> headers = new ArrayList<>();
         if (fields.has("headers")) {
             for (Map.Entry<String, Object> header : fields.object("headers").object()) {

@@ -40,6 +40,13 @@ final class FrameBytes {
         return this;
     }
 
+    FrameBytes raw(byte[] encoded) {
+        room(encoded.length);
+        System.arraycopy(encoded, 0, bytes, size, encoded.length);
+        size += encoded.length;
+        return this;
+    }
+
     FrameBytes octet(int value) {
         room(1);
         bytes[size++] = (byte) value;
@@ -82,11 +89,7 @@ final class FrameBytes {
 
     /** Writes a string: its length in bytes as a varint, followed by its UTF-8 bytes. */
     FrameBytes blobText(byte[] utf8) {
-        varint(utf8.length);
-        room(utf8.length);
-        System.arraycopy(utf8, 0, bytes, size, utf8.length);
-        size += utf8.length;
-        return this;
+        return varint(utf8.length).raw(utf8);
     }
 
     FrameBytes number(long value) {
@@ -95,7 +98,8 @@ final class FrameBytes {
 
     /** Writes text as a JSON string, quoted and escaped. */
     FrameBytes text(String value) {
-        return quoted(ByteBuffer.wrap(value.getBytes(StandardCharsets.UTF_8)));
+        byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
+        return Utf8.isPlain(utf8, 0, utf8.length) ? octet('"').raw(utf8).octet('"') : quoted(ByteBuffer.wrap(utf8));
     }
 
     /** Writes bytes as a string if they are UTF-8, as {@code {"base64": "…"}} if not, as null if there are none. */
@@ -171,6 +175,10 @@ final class FrameBytes {
 
     int size() {
         return size;
+    }
+
+    byte[] toArray() {
+        return Arrays.copyOf(bytes, size);
     }
 
     /** Returns the written bytes as a buffer, without copying them. Nothing may be written afterwards. */

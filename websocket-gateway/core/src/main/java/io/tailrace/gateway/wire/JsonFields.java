@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import java.util.ArrayList;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -99,7 +100,9 @@ public record JsonFields(JsonObject object) {
             return List.of();
         }
         if (object.getValue(name) instanceof JsonArray list) {
-            return list.stream().toList();
+            List<Object> items = new ArrayList<>(list.size());
+            list.forEach(items::add);
+            return items;
         }
         throw new BadFrameException("\"" + name + "\" must be an array");
     }

@@ -16,31 +16,30 @@ import org.jspecify.annotations.Nullable;
 /** Writes the frames of {@code tailrace.v1.json}, except records. */
 public final class ServerFrames {
 
+    // The estimated sizes of frames and their parts.
+    private static final int NOTICE_BYTES = 64;
+    private static final int WELCOME_BYTES = 448;
+    private static final int POSITION_BYTES = 96;
+
     private ServerFrames() {}
 
-    public static String text(ServerFrame frame) {
-        return frame instanceof ServerFrame.SharedRecords it
-                ? shared(it)
-                : json(frame).encode();
+    /** Returns a frame's JSON as UTF-8. */
+    public static byte[] utf8(ServerFrame frame) {
+        return json(frame).finish();
     }
 
-    private static String shared(ServerFrame.SharedRecords it) {
-        return "{\"type\":\"shared\",\"id\":" + it.id() + ",\"partition\":" + it.partition() + ",\"lockMs\":"
-                + it.lockMs() + ",\"bytes\":" + it.bytes() + ",\"records\":" + it.records() + "}";
+    private static FrameJson shared(ServerFrame.SharedRecords it) {
+        return new FrameJson("shared", 2 * NOTICE_BYTES + it.records().length())
+                .put("id", it.id()).put("partition", it.partition()).put("lockMs", it.lockMs()).put("bytes", it.bytes()).putJson("records", it.records());
     }
 
-    private static JsonObject json(ServerFrame frame) {
+    private static FrameJson json(ServerFrame frame) {
         return switch (frame) {
             case ServerFrame.Welcome it -> welcome(it);
-            case ServerFrame.Advanced it ->
-                type("position").put("id", it.id()).put("positions", positions(it.tokens()));
-            case ServerFrame.CompactAdvanced it ->
-                type("position")
-                        .put("id", it.id())
-                        .put("positions", new JsonObject())
-                        .put("token", it.token());
+            case ServerFrame.Advanced it -> positions("position", it.id(), it.tokens(), "");
+            case ServerFrame.CompactAdvanced it -> positions("position", it.id(), Map.of(), it.token());
             case ServerFrame.Live it ->
-                type("live").put("id", it.id()).put("partitions", new JsonArray(it.partitions()));
+                type("live").put("id", it.id()).put("partitions", it.partitions());
             case ServerFrame.Subscribed it -> subscribed(it);
             case ServerFrame.Assigned it ->
                 type("assigned")
@@ -53,12 +52,12 @@ public final class ServerFrames {
                         .put("id", it.id())
                         .put(
                                 "partitions",
-                                new JsonArray(it.partitions().stream().sorted().toList()))
+                                it.partitions().stream().sorted().toList())
                         .put("withinMs", it.withinMs());
             case ServerFrame.Committed it ->
                 type("committed").put("id", it.id()).put("seq", it.seq());
             case ServerFrame.Answered it -> type("answered").put("id", it.id()).put("seq", it.seq());
-            case ServerFrame.SharedRecords it -> new JsonObject(shared(it));
+            case ServerFrame.SharedRecords it -> shared(it);
             case ServerFrame.Gap it ->
                 type("gap")
                         .put("id", it.id())
@@ -77,18 +76,13 @@ public final class ServerFrames {
                         .put("id", it.id())
                         .put(
                                 "members",
-                                new JsonArray(it.members().stream()
-                                        .map(ServerFrames::member)
-                                        .toList()))
+                                it.members().stream().map(ServerFrames::member).toList())
                         .put("more", it.more());
             case ServerFrame.Joined it ->
                 withMore(type("joined").put("id", it.id()).put("member", member(it.member())), it.more());
             case ServerFrame.Left it -> withMore(type("left").put("id", it.id()).put("member", it.member()), it.more());
             case ServerFrame.More it -> type("more").put("id", it.id()).put("more", it.more());
-            case ServerFrame.Signalled it ->
-                withKey(type("signal").put("id", it.id()), it.signal().room().key())
-                        .put("user", it.signal().user())
-                        .put("data", new JsonObject(it.signal().data()));
+            case ServerFrame.Signalled it -> signalled(it);
             case ServerFrame.Unwatched it -> type("unwatched").put("id", it.id());
             case ServerFrame.Published it -> published(it);
             case ServerFrame.Waits it ->
@@ -104,47 +98,60 @@ public final class ServerFrames {
         };
     }
 
-    private static JsonObject move(ServerFrame.Move it) {
-        JsonObject move = type("move")
+    private static FrameJson move(ServerFrame.Move it) {
+        FrameJson move = type("move")
                 .put("reason", it.request().reason().text())
                 .put("withinMs", it.request().withinMs());
         it.request().below().ifPresent(below -> move.put("below", below));
-        return it.nodes().isEmpty() ? move : move.put("nodes", new JsonArray(it.nodes()));
+        return it.nodes().isEmpty() ? move : move.put("nodes", it.nodes());
     }
 
-    private static JsonObject welcome(ServerFrame.Welcome it) {
-        JsonObject welcome = type("welcome")
+    private static FrameJson welcome(ServerFrame.Welcome it) {
+        Limits limits = it.limits();
+        FrameJson welcome = new FrameJson("welcome", WELCOME_BYTES)
                 .put("connection", it.connection())
                 .put("node", it.node())
                 .put("user", it.user())
-                .put("limits", limits(it.limits()));
+                .begin("limits")
+                .put("frameBytes", limits.frameBytes())
+                .put("subscriptions", limits.subscriptions())
+                .put("publishRecords", limits.publishRecords())
+                .put("publishBytes", limits.publishBytes())
+                .put("pingMs", limits.pingMs())
+                .end();
         it.resumed().ifPresent(resumed -> welcome.put("resumed", resumed));
         it.expiresMs().ifPresent(expires -> welcome.put("expires", expires)
                 .put("expiresInMs", Math.max(0, expires - System.currentTimeMillis())));
         if (!it.nodes().isEmpty()) {
-            welcome.put("nodes", new JsonArray(it.nodes()));
+            welcome.put("nodes", it.nodes());
         }
         if (!it.liveNodes().isEmpty()) {
-            welcome.put("liveNodes", new JsonArray(it.liveNodes()));
+            welcome.put("liveNodes", it.liveNodes());
         }
-        return welcome.put("features", new JsonArray(it.features()));
+        return welcome.put("features", it.features());
     }
 
-    private static JsonObject subscribed(ServerFrame.Subscribed it) {
-        JsonObject subbed = type("subbed").put("id", it.id()).put("positions", positions(it.tokens()));
-        if (!it.compactToken().isEmpty()) {
-            subbed.put("token", it.compactToken());
-        }
+    private static FrameJson subscribed(ServerFrame.Subscribed it) {
+        FrameJson subbed = positions("subbed", it.id(), it.tokens(), it.compactToken());
         it.history().ifPresent(older -> subbed.put("history", history(older)));
         return it.member().isEmpty() ? subbed : subbed.put("member", it.member());
     }
 
-    private static JsonObject positions(Map<Integer, ServerFrame.Token> tokens) {
-        JsonObject positions = new JsonObject();
-        tokens.forEach((partition, token) -> positions.put(
-                Integer.toString(partition),
-                new JsonObject().put("offset", token.offset()).put("token", token.text())));
-        return positions;
+    private static FrameJson positions(String type, long id, Map<Integer, ServerFrame.Token> tokens, String compactToken) {
+        FrameJson frame = new FrameJson(type, NOTICE_BYTES + POSITION_BYTES * tokens.size() + compactToken.length());
+        frame.put("id", id).begin("positions");
+        tokens.forEach((partition, token) -> frame.begin(Integer.toString(partition)).put("offset", token.offset()).put("token", token.text()).end());
+        frame.end();
+        return compactToken.isEmpty() ? frame : frame.put("token", compactToken);
+    }
+
+    private static FrameJson signalled(ServerFrame.Signalled it) {
+        FrameJson frame = type("signal").put("id", it.id());
+        ByteBuffer key = it.signal().room().key();
+        if (key != null) {
+            frame.put("key", key);
+        }
+        return frame.put("user", it.signal().user()).put("data", new JsonObject(it.signal().data()));
     }
 
     public static JsonObject history(Older older) {
@@ -161,7 +168,7 @@ public final class ServerFrames {
         return ranges.isEmpty() ? null : rest;
     }
 
-    private static JsonObject withMore(JsonObject frame, int more) {
+    private static FrameJson withMore(FrameJson frame, int more) {
         return more == 0 ? frame : frame.put("more", more);
     }
 
@@ -192,8 +199,8 @@ public final class ServerFrames {
         return Base64.getEncoder().encodeToString(copy);
     }
 
-    private static JsonObject published(ServerFrame.Published published) {
-        JsonObject json = type("pubbed").put("seq", published.seq()).put("partition", published.partition());
+    private static FrameJson published(ServerFrame.Published published) {
+        FrameJson json = type("pubbed").put("seq", published.seq()).put("partition", published.partition());
         if (published.offset() >= 0) {
             json.put("offset", published.offset());
         }
@@ -203,8 +210,8 @@ public final class ServerFrames {
         return json;
     }
 
-    private static JsonObject failed(ServerFrame.Failed failed) {
-        JsonObject json = type("err");
+    private static FrameJson failed(ServerFrame.Failed failed) {
+        FrameJson json = type("err");
         failed.id().ifPresent(id -> json.put("id", id));
         failed.seq().ifPresent(seq -> json.put("seq", seq));
         return json.put("code", failed.code().text())
@@ -212,16 +219,7 @@ public final class ServerFrames {
                 .put("text", failed.text());
     }
 
-    private static JsonObject limits(Limits limits) {
-        return new JsonObject()
-                .put("frameBytes", limits.frameBytes())
-                .put("subscriptions", limits.subscriptions())
-                .put("publishRecords", limits.publishRecords())
-                .put("publishBytes", limits.publishBytes())
-                .put("pingMs", limits.pingMs());
-    }
-
-    private static JsonObject type(String type) {
-        return new JsonObject().put("type", type);
+    private static FrameJson type(String type) {
+        return new FrameJson(type, NOTICE_BYTES);
     }
 }

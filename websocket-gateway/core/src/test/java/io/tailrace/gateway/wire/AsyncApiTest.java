@@ -123,7 +123,7 @@ final class AsyncApiTest {
                 .containsExactlyInAnyOrder(ServerFrame.class.getPermittedSubclasses());
         Set<String> told = new TreeSet<>(Set.of("data", "rows"));
         for (ServerFrame frame : TOLD) {
-            JsonObject json = new JsonObject(ServerFrames.text(frame));
+            JsonObject json = new JsonObject(new String(ServerFrames.utf8(frame), StandardCharsets.UTF_8));
             told.add(json.getString("type"));
             assertFits(json);
         }

@@ -120,8 +120,12 @@ public final class Handshakes {
      * {@code keep-alive, Upgrade}.
      */
     private static boolean upgrades(HttpServerRequest request) {
-        return request.headers().getAll(HttpHeaders.CONNECTION).stream()
-                .anyMatch(it -> it.toLowerCase(Locale.ROOT).contains("upgrade"));
+        for (String value : request.headers().getAll(HttpHeaders.CONNECTION)) {
+            if (value.toLowerCase(Locale.ROOT).contains("upgrade")) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**

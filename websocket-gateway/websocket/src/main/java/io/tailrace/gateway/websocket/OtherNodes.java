@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.websocket;
 
+import java.util.ArrayList;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -37,11 +38,13 @@ record OtherNodes(int nodeId, MetadataView metadata) {
         if (dialled == null || !isAdvertised(dialled)) {
             return List.of();
         }
-        return metadata.image().brokers().values().stream()
-                .filter(node -> node.id() != nodeId && !node.fenced() && ids.test(node.id()))
-                .flatMap(node -> endpoint(node).stream())
-                .map(there -> address(there, dialled))
-                .toList();
+        List<String> addresses = new ArrayList<>();
+        for (BrokerImage node : metadata.image().brokers().values()) {
+            if (node.id() != nodeId && !node.fenced() && ids.test(node.id())) {
+                endpoint(node).ifPresent(there -> addresses.add(address(there, dialled)));
+            }
+        }
+        return addresses;
     }
 
     boolean isAdvertised(HostAndPort dialled) {
@@ -53,19 +56,23 @@ record OtherNodes(int nodeId, MetadataView metadata) {
 
     /** Returns the ids of all nodes that are not fenced. Unlike addresses, they are also valid behind a proxy. */
     static List<Integer> liveIds(MetadataView metadata) {
-        return metadata.image().brokers().values().stream()
-                .filter(node -> !node.fenced())
-                .map(BrokerImage::id)
-                .sorted()
-                .toList();
+        List<Integer> ids = new ArrayList<>();
+        for (BrokerImage node : metadata.image().brokers().values()) {
+            if (!node.fenced()) {
+                ids.add(node.id());
+            }
+        }
+        ids.sort(null);
+        return ids;
     }
 
     private static Optional<Endpoint> endpoint(BrokerImage node) {
-        return node.endpoints().stream()
-                .filter(it -> it.listener().equals(LISTENER)
-                        && it.port() > 0
-                        && !it.host().isEmpty())
-                .findFirst();
+        for (Endpoint it : node.endpoints()) {
+            if (it.listener().equals(LISTENER) && it.port() > 0 && !it.host().isEmpty()) {
+                return Optional.of(it);
+            }
+        }
+        return Optional.empty();
     }
 
     private static boolean isAt(Endpoint here, HostAndPort dialled) {

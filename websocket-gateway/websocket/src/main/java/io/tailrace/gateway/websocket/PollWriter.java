@@ -76,7 +76,7 @@ final class PollWriter implements FrameWriter {
 
     @Override
     public void send(ServerFrame frame) {
-        sendText(ServerFrames.text(frame).getBytes(UTF_8), EMPTY);
+        sendText(ServerFrames.utf8(frame), EMPTY);
     }
 
     @Override

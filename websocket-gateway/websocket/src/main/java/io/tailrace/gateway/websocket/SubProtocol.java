@@ -19,6 +19,8 @@ public enum SubProtocol {
     /** No WebSocket is served at the requested path. */
     NOWHERE("", "");
 
+    private static final List<SubProtocol> SERVED = List.of(JSON, BINARY, KAFKA);
+
     private final String text;
     private final String path;
 
@@ -28,7 +30,7 @@ public enum SubProtocol {
     }
 
     public static List<String> names() {
-        return served().stream().map(it -> it.text).toList();
+        return SERVED.stream().map(it -> it.text).toList();
     }
 
     String path() {
@@ -37,11 +39,7 @@ public enum SubProtocol {
 
     /** Returns the paths that have WebSockets. */
     public static Set<String> paths() {
-        return served().stream().map(it -> it.path).collect(Collectors.toSet());
-    }
-
-    private static List<SubProtocol> served() {
-        return Arrays.stream(values()).filter(it -> !it.text.isEmpty()).toList();
+        return SERVED.stream().map(it -> it.path).collect(Collectors.toSet());
     }
 
     /**
@@ -52,18 +50,19 @@ public enum SubProtocol {
      *     absent
      */
     static SubProtocol at(@Nullable String path, @Nullable String wanted) {
-        List<SubProtocol> there =
-                served().stream().filter(it -> it.path.equals(path)).toList();
-        if (there.isEmpty()) {
-            return NOWHERE;
+        for (SubProtocol first : SERVED) {
+            if (first.path.equals(path)) {
+                return wanted == null ? first : select(first.path, wanted);
+            }
         }
-        if (wanted == null) {
-            return there.get(0);
-        }
+        return NOWHERE;
+    }
+
+    private static SubProtocol select(String path, String wanted) {
         for (String name : wanted.split(",", -1)) {
-            for (SubProtocol known : served()) {
+            for (SubProtocol known : SERVED) {
                 if (known.text.equals(name.strip())) {
-                    return there.contains(known) ? known : NONE;
+                    return known.path.equals(path) ? known : NONE;
                 }
             }
         }
