@@ -38,13 +38,17 @@ final class PasswordsTest implements MetadataView {
             byte[] secret = {(byte) random.nextInt(2)};
             byte[] text = {(byte) random.nextInt(2)};
 
-            assertThat(passwords.seal(user, secret, text).map(ByteBuffer::wrap)).as("step %d", step)
-                    .isEqualTo(new Passwords(this, () -> configured).seal(user, secret, text).map(ByteBuffer::wrap));
+            assertThat(passwords.seal(user, secret, text).map(ByteBuffer::wrap))
+                    .as("step %d", step)
+                    .isEqualTo(new Passwords(this, () -> configured)
+                            .seal(user, secret, text)
+                            .map(ByteBuffer::wrap));
         }
     }
 
     private void store(String user, Optional<String> credential) {
-        image = ImageBuilder.apply(image, List.of(new MetadataRecord.CredentialChanged(user, "SCRAM-SHA-256", credential)));
+        image = ImageBuilder.apply(
+                image, List.of(new MetadataRecord.CredentialChanged(user, "SCRAM-SHA-256", credential)));
     }
 
     private static String credential(byte... key) {

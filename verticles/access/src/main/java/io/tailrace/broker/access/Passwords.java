@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.atomic.AtomicReference;
 import io.tailrace.cluster.metadata.MetadataView;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -10,6 +8,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -17,6 +16,7 @@ import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies passwords against the SCRAM credentials in the cluster's metadata and, for PLAIN, against the users in this
@@ -25,7 +25,8 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
  * @param configured returns the configured passwords by user, which may change while the node runs
  * @param lastSeal is kept because each JWT of an issuer needs the same seal, from which its key derives
  */
-record Passwords(MetadataView metadata, Supplier<Map<String, String>> configured, AtomicReference<@Nullable Seal> lastSeal) {
+record Passwords(
+        MetadataView metadata, Supplier<Map<String, String>> configured, AtomicReference<@Nullable Seal> lastSeal) {
 
     /** The delay before a refusal, which slows down guessing. Kafka's {@code connection.failed.authentication.delay.ms}. */
     static final long REFUSAL_DELAY_MS = 100;
@@ -51,7 +52,8 @@ record Passwords(MetadataView metadata, Supplier<Map<String, String>> configured
     }
 
     private static Optional<ScramCredential> scram(Map<String, String> credentials, ScramMechanism mechanism) {
-        return Optional.ofNullable(credentials.get(mechanism.mechanismName())).map(ScramCredentialUtils::credentialFromString);
+        return Optional.ofNullable(credentials.get(mechanism.mechanismName()))
+                .map(ScramCredentialUtils::credentialFromString);
     }
 
     private Map<String, String> credentials(String user) {
@@ -70,7 +72,10 @@ record Passwords(MetadataView metadata, Supplier<Map<String, String>> configured
         }
         Map<String, String> credentials = credentials(user);
         Seal last = lastSeal.get();
-        if (last != null && last.credentials.equals(credentials) && Arrays.equals(last.secret, secret) && MessageDigest.isEqual(text, last.text)) {
+        if (last != null
+                && last.credentials.equals(credentials)
+                && Arrays.equals(last.secret, secret)
+                && MessageDigest.isEqual(text, last.text)) {
             return Optional.of(last.mac.clone());
         }
         Optional<byte[]> mac = mac(credentials, secret, text);

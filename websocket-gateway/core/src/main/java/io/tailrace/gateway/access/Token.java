@@ -277,7 +277,9 @@ public record Token(
 
     /** Whether the token allows this operation. The ACLs must allow it too. */
     boolean covers(AclOperation operation, ResourceType type, String resource) {
-        if (type != ResourceType.TOPIC || resource.equals(REVOCATIONS_TOPIC) || (operation == AclOperation.WRITE && SystemTopics.contains(resource))) {
+        if (type != ResourceType.TOPIC
+                || resource.equals(REVOCATIONS_TOPIC)
+                || (operation == AclOperation.WRITE && SystemTopics.contains(resource))) {
             return false;
         }
         for (Grant grant : grants) {

@@ -57,6 +57,12 @@ final class FollowedTopic implements WantedKeys {
     /** The number of event loops that use this object. {@link TailReaders} guards it. */
     int loops;
 
+    /** Only a waiting read names the followed keys, by their hashes. */
+    @Override
+    public List<KeyIndex.Entry> entries() {
+        return List.of();
+    }
+
     Interests interests() {
         return interests;
     }

@@ -281,14 +281,15 @@ public final class LogReads {
             // retrying at once.
             return atItsPlace(group, new ReadOutcome.Unavailable<>());
         }
-        Map<Reader, ReadOutcome<Buffer>> outcomes = new HashMap<>();
+        Map<Reader, ReadOutcome<Buffer>> outcomes =
+                HashMap.newHashMap(pass.chunks().size());
         pass.chunks().forEach((reader, chunk) -> outcomes.put(reader, new ReadOutcome.Found<>(chunk, visibleEnd)));
         return outcomes;
     }
 
     private Future<KeyedResult> ask(PartitionKey partition, Position position, int maxBytes, Backlog.Group group) {
         Read read = read(partition, position, new ReadGate(1), 0, maxBytes).anyReplica();
-        return logs.readKeys(partition, read, WantedKeys.Listed.of(group));
+        return logs.readKeys(partition, read, group);
     }
 
     /** Like {@link #ask}, but with follower reads the nearest in-sync replica supplies the records. */

@@ -128,7 +128,7 @@ public final class ReadLink {
                         SharedScans.WAIT_MS,
                         set);
             } else {
-                List<KeyIndex.Entry> listed = keys instanceof WantedKeys.Listed it ? it.entries() : List.of();
+                List<KeyIndex.Entry> listed = keys.entries();
                 Fetch fetch = new Fetch(
                         ++lastId,
                         part.partition(),

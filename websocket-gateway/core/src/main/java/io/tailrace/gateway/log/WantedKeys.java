@@ -9,10 +9,13 @@ import java.util.List;
 import java.util.Set;
 
 /** The keys whose records a read needs. Another node may omit the records of all others. */
-public sealed interface WantedKeys permits WantedKeys.Listed, FollowedTopic {
+public sealed interface WantedKeys permits WantedKeys.Listed, Backlog.Group, FollowedTopic {
 
     /** Asks for the stored batches. */
     WantedKeys ALL = new Listed(List.of());
+
+    /** Returns the keys for a single read at another node; empty for all records. A read of a local log needs none. */
+    List<KeyIndex.Entry> entries();
 
     /** @param entries keys and prefixes; empty for all records */
     record Listed(List<KeyIndex.Entry> entries) implements WantedKeys {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.login;
 
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -18,9 +16,11 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Token} as a JSON Web Token (RFC 7519) with HS256. The key derives from the issuer's stored credential, so every node has it
@@ -34,7 +34,8 @@ public final class Jwt {
     private static final String HEADER = encode(JsonObject.of("alg", ALGORITHM, "typ", "JWT"));
 
     /** The headers that most libraries write. They need not be parsed. */
-    private static final Set<String> USUAL_HEADERS = Set.of(HEADER, encode(JsonObject.of("typ", "JWT", "alg", ALGORITHM)), encode(JsonObject.of("alg", ALGORITHM)));
+    private static final Set<String> USUAL_HEADERS = Set.of(
+            HEADER, encode(JsonObject.of("typ", "JWT", "alg", ALGORITHM)), encode(JsonObject.of("alg", ALGORITHM)));
 
     /**
      * The text that is signed with a user's credential to derive the user's JWT key. It is not valid Base64, so it can
@@ -84,7 +85,8 @@ public final class Jwt {
         }
         String header = text.substring(0, text.indexOf('.'));
         try {
-            return USUAL_HEADERS.contains(header) || ALGORITHM.equals(decode(header).any("alg"));
+            return USUAL_HEADERS.contains(header)
+                    || ALGORITHM.equals(decode(header).any("alg"));
         } catch (BadFrameException garbled) {
             return false;
         }
@@ -110,7 +112,9 @@ public final class Jwt {
             claims.put("data", new JsonObject(token.data()));
         }
         String signed = HEADER + "." + encode(claims);
-        return new Jwt(access).signature(signed, token.maker()).map(signature -> signed + "." + new String(signature, US_ASCII));
+        return new Jwt(access)
+                .signature(signed, token.maker())
+                .map(signature -> signed + "." + new String(signature, US_ASCII));
     }
 
     private static JsonObject json(Grant grant) {
@@ -141,7 +145,8 @@ public final class Jwt {
         JsonFields claims = decode(text.substring(text.indexOf('.') + 1, dot));
         String issuer = claims.text("iss");
         byte[] given = text.substring(dot + 1).getBytes(US_ASCII);
-        return signature(text.substring(0, dot), issuer).filter(right -> MessageDigest.isEqual(right, given))
+        return signature(text.substring(0, dot), issuer)
+                .filter(right -> MessageDigest.isEqual(right, given))
                 .map(right -> token(issuer, claims, nowMs));
     }
 
@@ -180,7 +185,8 @@ public final class Jwt {
 
     /** Returns the signature in Base64. The seal is fetched each time, so a new password takes effect at once. */
     private Optional<byte[]> signature(String signed, String issuer) {
-        return access.sign(issuer, KEY_LABEL).map(seal -> BASE64.encode(macOf(seal).doFinal(signed.getBytes(UTF_8))));
+        return access.sign(issuer, KEY_LABEL)
+                .map(seal -> BASE64.encode(macOf(seal).doFinal(signed.getBytes(UTF_8))));
     }
 
     private Mac macOf(byte[] seal) {

@@ -15,7 +15,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * A request for a token, or the claims of one that a backend has signed.
@@ -111,8 +110,7 @@ public record TokenRequest(
         if (!ACCESS.contains(access)) {
             throw new BadFrameException("\"access\" must be \"read\", \"write\", \"append\" or \"all\"");
         }
-        List<String> groups =
-                names(fields, "groups");
+        List<String> groups = names(fields, "groups");
         if (!groups.isEmpty() && fields.has("keys")) {
             throw new BadFrameException(
                     "\"groups\" does not go with \"keys\": members of a group get the records of all keys");
@@ -132,8 +130,7 @@ public record TokenRequest(
     }
 
     private static List<String> topics(JsonFields fields) {
-        List<String> topics =
-                names(fields, "topics");
+        List<String> topics = names(fields, "topics");
         if (fields.has("topics") && topics.isEmpty()) {
             throw new BadFrameException("\"topics\" must name some; a token with \"keys\":[] opens no record");
         }

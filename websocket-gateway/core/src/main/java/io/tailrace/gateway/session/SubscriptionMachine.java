@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
-import java.util.SortedMap;
 import io.tailrace.cluster.machine.Machine;
 import io.tailrace.gateway.session.Place.Phase;
 import java.util.ArrayList;
@@ -9,6 +8,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 

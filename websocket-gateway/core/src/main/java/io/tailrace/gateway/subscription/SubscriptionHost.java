@@ -418,12 +418,12 @@ public final class SubscriptionHost implements TailMember, Delivery {
 
     private void obey(SubscriptionEffect<Buffer> effect) {
         switch (effect) {
-            case SubscriptionEffect.Locate<Buffer> it -> loop.reads().locate(key(it.partition()), it.start()).onSuccess(this::on);
+            case SubscriptionEffect.Locate<Buffer> it ->
+                loop.reads().locate(key(it.partition()), it.start()).onSuccess(this::on);
             case SubscriptionEffect.TellOpened<Buffer> it -> {
                 Map<Integer, Position> positions = machine.positions();
                 confirmed = true;
-                reportedSum =
-                        sumOfOffsets(positions);
+                reportedSum = sumOfOffsets(positions);
                 outlet.opened(positions);
             }
             case SubscriptionEffect.TellAdded<Buffer> it -> outlet.added(it.partition(), it.position());

@@ -9,7 +9,6 @@ import io.tailrace.protocol.record.SnappyBlocks;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.kafka.common.InvalidRecordException;

@@ -35,21 +35,21 @@ import org.jspecify.annotations.Nullable;
 public final class ClientFrames {
 
     private static final Set<String> SUBSCRIPTION = Set.of(
-                        "type",
-                        "id",
-                        "topic",
-                        "partitions",
-                        "keyPartitions",
-                        "group",
-                        "from",
-                        "filter",
-                        "mode",
-                        "everyMs",
-                        "format",
-                        "credit",
-                        "decode",
-                        "compact",
-                        "presence");
+            "type",
+            "id",
+            "topic",
+            "partitions",
+            "keyPartitions",
+            "group",
+            "from",
+            "filter",
+            "mode",
+            "everyMs",
+            "format",
+            "credit",
+            "decode",
+            "compact",
+            "presence");
 
     private static final Set<String> RECORD = Set.of("partition", "key", "value", "headers", "encode", "timestamp");
 
@@ -97,8 +97,7 @@ public final class ClientFrames {
             case "hello" -> hello(fields);
             case "share" -> ShareFrames.share(fields);
             case "answer" -> ShareFrames.answer(fields);
-            case "sub" ->
-                subscribe(fields.only(SUBSCRIPTION));
+            case "sub" -> subscribe(fields.only(SUBSCRIPTION));
             case "table" -> table(fields);
             case "watch" -> {
                 fields.only(Set.of("type", "id", "topic", "key", "signals"));

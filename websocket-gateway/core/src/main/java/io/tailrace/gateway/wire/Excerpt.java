@@ -120,8 +120,7 @@ public final class Excerpt {
         NavigableSet<Long> offsets = new TreeSet<>();
         for (ByteBuffer key : keys) {
             int hash = key.hashCode();
-            for (int i = firstIndex(entries, hash); hasHash(entries, i, hash);
-                    i++) {
+            for (int i = firstIndex(entries, hash); hasHash(entries, i, hash); i++) {
                 offsets.add(from.offset() + (int) entries[i]);
             }
         }

@@ -30,7 +30,11 @@ public final class ServerFrames {
 
     private static FrameJson shared(ServerFrame.SharedRecords it) {
         return new FrameJson("shared", 2 * NOTICE_BYTES + it.records().length())
-                .put("id", it.id()).put("partition", it.partition()).put("lockMs", it.lockMs()).put("bytes", it.bytes()).putJson("records", it.records());
+                .put("id", it.id())
+                .put("partition", it.partition())
+                .put("lockMs", it.lockMs())
+                .put("bytes", it.bytes())
+                .putJson("records", it.records());
     }
 
     private static FrameJson json(ServerFrame frame) {
@@ -38,8 +42,7 @@ public final class ServerFrames {
             case ServerFrame.Welcome it -> welcome(it);
             case ServerFrame.Advanced it -> positions("position", it.id(), it.tokens(), "");
             case ServerFrame.CompactAdvanced it -> positions("position", it.id(), Map.of(), it.token());
-            case ServerFrame.Live it ->
-                type("live").put("id", it.id()).put("partitions", it.partitions());
+            case ServerFrame.Live it -> type("live").put("id", it.id()).put("partitions", it.partitions());
             case ServerFrame.Subscribed it -> subscribed(it);
             case ServerFrame.Assigned it ->
                 type("assigned")
@@ -50,9 +53,7 @@ public final class ServerFrames {
             case ServerFrame.Revoked it ->
                 type("revoked")
                         .put("id", it.id())
-                        .put(
-                                "partitions",
-                                it.partitions().stream().sorted().toList())
+                        .put("partitions", it.partitions().stream().sorted().toList())
                         .put("withinMs", it.withinMs());
             case ServerFrame.Committed it ->
                 type("committed").put("id", it.id()).put("seq", it.seq());
@@ -137,10 +138,14 @@ public final class ServerFrames {
         return it.member().isEmpty() ? subbed : subbed.put("member", it.member());
     }
 
-    private static FrameJson positions(String type, long id, Map<Integer, ServerFrame.Token> tokens, String compactToken) {
+    private static FrameJson positions(
+            String type, long id, Map<Integer, ServerFrame.Token> tokens, String compactToken) {
         FrameJson frame = new FrameJson(type, NOTICE_BYTES + POSITION_BYTES * tokens.size() + compactToken.length());
         frame.put("id", id).begin("positions");
-        tokens.forEach((partition, token) -> frame.begin(Integer.toString(partition)).put("offset", token.offset()).put("token", token.text()).end());
+        tokens.forEach((partition, token) -> frame.begin(Integer.toString(partition))
+                .put("offset", token.offset())
+                .put("token", token.text())
+                .end());
         frame.end();
         return compactToken.isEmpty() ? frame : frame.put("token", compactToken);
     }
@@ -151,7 +156,8 @@ public final class ServerFrames {
         if (key != null) {
             frame.put("key", key);
         }
-        return frame.put("user", it.signal().user()).put("data", new JsonObject(it.signal().data()));
+        return frame.put("user", it.signal().user())
+                .put("data", new JsonObject(it.signal().data()));
     }
 
     public static JsonObject history(Older older) {

@@ -25,7 +25,8 @@ final class JwtTest {
     private final Map<String, String> passwords = new HashMap<>(Map.of("shop", "a", "chat", "b"));
     private final Access access = new Access() {
         @Override
-        public boolean allows(KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource) {
+        public boolean allows(
+                KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource) {
             return true;
         }
 
@@ -61,13 +62,16 @@ final class JwtTest {
     void aJwtHasThreePartsAndTheAlgorithmHs256() {
         String usual = header("{\"alg\":\"HS256\",\"typ\":\"JWT\"}");
 
-        assertThat(List.of(usual + ".a.b", header("{\"kid\":1, \"alg\":\"HS256\"}") + ".a.b")).allMatch(Jwt::isOne);
-        assertThat(List.of("", "..", usual, usual + ".a", usual + ".a.b.", header("{\"alg\":\"none\"}") + ".a.")).noneMatch(Jwt::isOne);
+        assertThat(List.of(usual + ".a.b", header("{\"kid\":1, \"alg\":\"HS256\"}") + ".a.b"))
+                .allMatch(Jwt::isOne);
+        assertThat(List.of("", "..", usual, usual + ".a", usual + ".a.b.", header("{\"alg\":\"none\"}") + ".a."))
+                .noneMatch(Jwt::isOne);
     }
 
     private String tokenOf(String issuer) {
         List<Grant> grants = Grant.ofEach(List.of("news"), true, false, null);
-        return Jwt.sign(new Token(issuer, issuer, "mira", NOW_MS, 2 * NOW_MS, grants, Token.NO_DATA, 1), access).orElseThrow();
+        return Jwt.sign(new Token(issuer, issuer, "mira", NOW_MS, 2 * NOW_MS, grants, Token.NO_DATA, 1), access)
+                .orElseThrow();
     }
 
     private static String header(String json) {

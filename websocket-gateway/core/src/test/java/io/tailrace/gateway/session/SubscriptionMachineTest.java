@@ -43,8 +43,10 @@ final class SubscriptionMachineTest {
         SubscriptionMachine<String> machine = machine(10, 1000);
         Position given = new Position(7, 2);
 
-        assertThat(machine.step(new Opened<>(Map.of(0, new StartPoint.At(given), 1, EARLIEST)), NOW)).containsExactly(new Locate<>(1, EARLIEST));
-        assertThat(machine.step(new Located<>(1, Position.at(5)), NOW)).startsWith(new TellOpened<>(), new ReadAt<>(0, given, new Credit.Grant(5, 500)));
+        assertThat(machine.step(new Opened<>(Map.of(0, new StartPoint.At(given), 1, EARLIEST)), NOW))
+                .containsExactly(new Locate<>(1, EARLIEST));
+        assertThat(machine.step(new Located<>(1, Position.at(5)), NOW))
+                .startsWith(new TellOpened<>(), new ReadAt<>(0, given, new Credit.Grant(5, 500)));
     }
 
     @Test

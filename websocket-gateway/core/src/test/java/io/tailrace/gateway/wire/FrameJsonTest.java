@@ -26,12 +26,23 @@ final class FrameJsonTest {
             List<Object> items = List.<Object>of(text, seed, inner).subList(0, random.nextInt(4));
 
             byte[] frame = new FrameJson("test", random.nextInt(100))
-                    .begin("empty").end()
-                    .begin("fields").put("text", text).put("number", number).end()
-                    .put("tree", inner).put("items", items).put("flag", true).finish();
+                    .begin("empty")
+                    .end()
+                    .begin("fields")
+                    .put("text", text)
+                    .put("number", number)
+                    .end()
+                    .put("tree", inner)
+                    .put("items", items)
+                    .put("flag", true)
+                    .finish();
 
-            assertThat(new JsonObject(Buffer.buffer(frame)).encode()).as("seed %d", seed)
-                    .isEqualTo(JsonObject.of("type", "test", "empty", JsonObject.of(), "fields", inner, "tree", inner).put("items", new JsonArray(items)).put("flag", true).encode());
+            assertThat(new JsonObject(Buffer.buffer(frame)).encode())
+                    .as("seed %d", seed)
+                    .isEqualTo(JsonObject.of("type", "test", "empty", JsonObject.of(), "fields", inner, "tree", inner)
+                            .put("items", new JsonArray(items))
+                            .put("flag", true)
+                            .encode());
         }
     }
 }
