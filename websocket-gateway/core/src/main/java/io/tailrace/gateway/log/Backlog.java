@@ -20,7 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Subscribers that need the same part of a partition share one read and one decompression, so the more of them wait,
  * the more each read serves. They then have the same position, and keep sharing.
- *
- * <p>In a mass reconnect, subscribers of keys arrive a few at a time, and each needs one read of every partition. So
- * after a read has brought several of them to the end, the next ones linger, and share one read.
  */
 final class Backlog {
 
@@ -68,25 +65,20 @@ final class Backlog {
     /** The estimated heap of a read: its batches, and their encoded form. */
     static final int READ_BYTES = 512 * 1024;
 
-    /** This many subscribers of keys in one read indicate that more are coming. */
-    static final int CROWD = 3;
-
-    private static final long LINGER_NS = TimeUnit.MILLISECONDS.toNanos(20);
-
     private final GatewayMemory memory;
     private final Reading reading;
-    private final Later later;
+    private final Executor later;
     private final Map<PartitionKey, Line> lines = new HashMap<>();
     private final Deque<Line> ready = new ArrayDeque<>();
     private int running;
     private boolean awake;
 
     /** @param later runs a task on this event loop, after the tasks that are already queued */
-    Backlog(Reading reading, Later later) {
+    Backlog(Reading reading, Executor later) {
         this(reading, later, GatewayMemory.ofThisProcess());
     }
 
-    Backlog(Reading reading, Later later, GatewayMemory memory) {
+    Backlog(Reading reading, Executor later, GatewayMemory memory) {
         this.memory = memory;
         this.reading = reading;
         this.later = later;
@@ -129,15 +121,7 @@ final class Backlog {
     }
 
     private record PendingRead(
-            Reader reader, boolean latestPerKey, BooleanSupplier wanted, Promise<ReadOutcome<Buffer>> outcome) {
-
-        /** Returns false for a subscriber that may need many reads, because a delay of each would limit its rate. */
-        boolean mayLinger(long endOffset) {
-            return !latestPerKey
-                    && reader.view().filter().restrictsKey()
-                    && endOffset - reader.from().offset() < REACH;
-        }
-    }
+            Reader reader, boolean latestPerKey, BooleanSupplier wanted, Promise<ReadOutcome<Buffer>> outcome) {}
 
     /** The queue of subscribers that wait for a read of one partition, in order of arrival. */
     private static final class Line {
@@ -145,14 +129,6 @@ final class Backlog {
         private Deque<PendingRead> waiting = new ArrayDeque<>();
         private int running;
         private boolean ready;
-
-        /** True while no read starts. A subscriber that may not linger ends that before the timer does. */
-        private boolean lingers;
-
-        private boolean hasTimer;
-
-        /** The end of the log when the line began to linger. */
-        private long endOffset;
 
         Line(PartitionKey partition) {
             this.partition = partition;
@@ -169,19 +145,17 @@ final class Backlog {
             PartitionKey partition, Reader reader, boolean latestPerKey, BooleanSupplier wanted) {
         Promise<ReadOutcome<Buffer>> outcome = Promise.promise();
         Line line = lines.computeIfAbsent(partition, Line::new);
-        PendingRead pending = new PendingRead(reader, latestPerKey, wanted, outcome);
-        line.waiting.add(pending);
-        line.lingers = line.lingers && pending.mayLinger(line.endOffset);
+        line.waiting.add(new PendingRead(reader, latestPerKey, wanted, outcome));
         standBy(line);
         return outcome.future();
     }
 
     private void standBy(Line line) {
         if (line.waiting.isEmpty()) {
-            if (line.running == 0 && !line.hasTimer) {
+            if (line.running == 0) {
                 lines.remove(line.partition);
             }
-        } else if (!line.ready && !line.lingers && line.running < PARALLEL_OF_ONE_PARTITION) {
+        } else if (!line.ready && line.running < PARALLEL_OF_ONE_PARTITION) {
             line.ready = true;
             ready.add(line);
             awaken();
@@ -228,43 +202,15 @@ final class Backlog {
         line.running++;
         running++;
         memory.add(Use.READS, READ_BYTES);
-        Group group = new Group(first.reader, readers, first.latestPerKey);
-        reading.read(line.partition, group).onSuccess(outcomes -> {
-            for (int i = along.size() - 1; i >= 0; i--) {
-                if (!outcomes.containsKey(along.get(i).reader)) {
-                    line.waiting.addFirst(along.get(i));
-                }
-            }
-            if (readers.size() >= CROWD && !line.hasTimer && group.isByKey()) {
-                lingerIfAtEnd(line, first.reader, outcomes.get(first.reader));
-            }
-            handOut(along.iterator(), outcomes, line);
-        });
-    }
-
-    private void lingerIfAtEnd(Line line, Reader reader, @Nullable ReadOutcome<Buffer> outcome) {
-        if (outcome instanceof ReadOutcome.AtEnd<Buffer>) {
-            linger(line, reader.from().offset());
-        } else if (outcome instanceof ReadOutcome.Found<Buffer> found
-                && found.chunk().next().offset() >= found.visibleEnd()) {
-            linger(line, found.visibleEnd());
-        }
-    }
-
-    private void linger(Line line, long endOffset) {
-        for (PendingRead pending : line.waiting) {
-            if (!pending.mayLinger(endOffset)) {
-                return;
-            }
-        }
-        line.endOffset = endOffset;
-        line.lingers = true;
-        line.hasTimer = true;
-        later.after(LINGER_NS, () -> {
-            line.lingers = false;
-            line.hasTimer = false;
-            standBy(line);
-        });
+        reading.read(line.partition, new Group(first.reader, readers, first.latestPerKey))
+                .onSuccess(outcomes -> {
+                    for (int i = along.size() - 1; i >= 0; i--) {
+                        if (!outcomes.containsKey(along.get(i).reader)) {
+                            line.waiting.addFirst(along.get(i));
+                        }
+                    }
+                    handOut(along.iterator(), outcomes, line);
+                });
     }
 
     /**

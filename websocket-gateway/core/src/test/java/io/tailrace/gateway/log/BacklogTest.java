@@ -32,25 +32,11 @@ final class BacklogTest {
 
     private static final Credit.Grant PLENTY = new Credit.Grant(1000, 1 << 16);
     private static final int READ_RECORDS = 400;
-    private static final Position END = Position.at(2 * Backlog.REACH);
-    private static final Position NEAR_END = Position.at(END.offset() - 10);
 
     private final Deque<Runnable> loop = new ArrayDeque<>();
     private final List<Asked> asked = new ArrayList<>();
     private final GatewayMemory memory = new GatewayMemory(1L << 30, 1L << 30);
-    private final Deque<Runnable> timers = new ArrayDeque<>();
-    private final Later later = new Later() {
-        @Override
-        public void execute(Runnable task) {
-            loop.add(task);
-        }
-
-        @Override
-        public void after(long delayNs, Runnable task) {
-            timers.add(task);
-        }
-    };
-    private final Backlog backlog = new Backlog(this::ask, later, memory);
+    private final Backlog backlog = new Backlog(this::ask, loop::add, memory);
     private int reads;
     private int most;
 
@@ -156,59 +142,6 @@ final class BacklogTest {
         assertThat(asked.get(0).group.first().view()).isEqualTo(view(0));
         drain();
         assertThat(first.isComplete()).isTrue();
-    }
-
-    @Test
-    void afterACrowdTheNextSubscribersOfKeysShareOneRead() {
-        serveAtTheEnd(Backlog.CROWD);
-
-        for (int i = 0; i < 20; i++) {
-            read(partition(0), new Reader(view(i), NEAR_END, PLENTY));
-            run();
-        }
-        assertThat(asked).isEmpty();
-        timers.remove().run();
-        run();
-
-        assertThat(asked.stream().map(it -> it.group().readers().size())).containsExactly(20);
-    }
-
-    @Test
-    void fewSubscribersDelayNobody() {
-        serveAtTheEnd(Backlog.CROWD - 1);
-
-        read(partition(0), new Reader(view(0), NEAR_END, PLENTY));
-        run();
-
-        assertThat(asked).hasSize(1);
-        assertThat(timers).isEmpty();
-    }
-
-    @Test
-    void aCrowdDoesNotDelayAReplay() {
-        for (Reader replay : List.of(
-                new Reader(view(0), Position.at(0), PLENTY),
-                new Reader(View.all(Encoding.JSON_FRAME), NEAR_END, PLENTY))) {
-            serveAtTheEnd(Backlog.CROWD);
-
-            Future<ReadOutcome<Buffer>> outcome = read(partition(0), replay);
-            drain();
-
-            assertThat(outcome.isComplete()).isTrue();
-            timers.remove().run();
-        }
-    }
-
-    private void serveAtTheEnd(int subscribers) {
-        Map<Reader, ReadOutcome<Buffer>> outcomes = new HashMap<>();
-        for (int i = 0; i < subscribers; i++) {
-            Reader reader = new Reader(view(i), NEAR_END, PLENTY);
-            read(partition(0), reader);
-            outcomes.put(
-                    reader, new ReadOutcome.Found<>(new Chunk<>(NEAR_END, END, 0, 0, Buffer.buffer()), END.offset()));
-        }
-        run();
-        asked.removeFirst().answer.complete(outcomes);
     }
 
     private void readToEnd(int number, long from, long end, Map<Integer, Long> arrived) {
