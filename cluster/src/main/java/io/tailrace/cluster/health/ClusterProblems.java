@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the problems that the metadata shows. It counts partitions only once for each image. */
@@ -22,11 +23,16 @@ public final class ClusterProblems {
     private record Counted(ClusterImage image, int minInSync, ReplicaCounts replicas, long rackRisks) {}
 
     private final IntFunction<String> silences;
+    private final IntPredicate isRestarting;
     private @Nullable Counted counted;
 
-    /** @param silences returns why a node is silent, as a clause such as "its process has ended" */
-    public ClusterProblems(IntFunction<String> silences) {
+    /**
+     * @param silences returns why a node is silent, as a clause such as "its process has ended"
+     * @param isRestarting see {@link MetadataEvents#isRestarting}
+     */
+    public ClusterProblems(IntFunction<String> silences, IntPredicate isRestarting) {
         this.silences = silences;
+        this.isRestarting = isRestarting;
     }
 
     /** Returns the nodes that should run. An autoscaler removes stateless nodes at any time, so fenced ones are left out. */
@@ -57,6 +63,8 @@ public final class ClusterProblems {
             int id = node.id();
             if (node.fenced() && node.leaving()) {
                 problems.add(ProblemCode.NODE_STOPPED.at(id, "node " + id + " was stopped"));
+            } else if (isRestarting.test(id)) {
+                problems.add(ProblemCode.NODE_STOPPED.at(id, "node " + id + " was stopped, and is starting again"));
             } else if (node.fenced()) {
                 problems.add(ProblemCode.NODE_DOWN.at(id, "node " + id + " is fenced, because " + silences.apply(id)));
             } else if (id != nodeId) {

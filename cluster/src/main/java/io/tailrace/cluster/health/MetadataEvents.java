@@ -8,7 +8,9 @@ import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.protocol.health.ClusterEvent;
 import io.tailrace.protocol.health.ClusterEvent.Origin;
 import io.tailrace.protocol.health.Severity;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -32,10 +34,16 @@ public final class MetadataEvents {
     /** Changes that never pause get a summary at this interval. */
     private static final long MAX_SUMMARY_MS = 30_000;
 
+    /** A node that is still fenced this long after its registration has failed to start. */
+    private static final long MAX_RESTART_MS = 30_000;
+
     private final int nodeId;
     private final IntFunction<String> silences;
     private final Consumer<ClusterEvent> events;
     private final ChangeSummary summary;
+
+    /** When each node registered that had stopped cleanly, and has been fenced ever since. */
+    private final Map<Integer, Long> restartedMs = new HashMap<>();
 
     private ClusterImage last;
     private long openedMs;
@@ -93,6 +101,7 @@ public final class MetadataEvents {
             return; // it was published before the first image was read
         }
         last = image;
+        trackRestarts(before, nowMs);
         if (image.controllerId() != before.controllerId() || before.brokers().size() <= 1) {
             elected(term, timeMs);
         }
@@ -110,6 +119,24 @@ public final class MetadataEvents {
             openedMs = wasEmpty ? nowMs : openedMs;
             changedMs = nowMs;
         }
+    }
+
+    private void trackRestarts(ClusterImage before, long nowMs) {
+        restartedMs.keySet().retainAll(last.brokers().keySet());
+        for (BrokerImage node : last.brokers().values()) {
+            BrokerImage old = before.brokers().get(node.id());
+            if (!node.fenced()) {
+                restartedMs.remove(node.id());
+            } else if (old != null && old.leaving() && old.epoch() != node.epoch()) {
+                restartedMs.put(node.id(), nowMs);
+            }
+        }
+    }
+
+    /** Returns true while a node catches up after a clean stop. In a single image, it looks like a failed node. */
+    public boolean isRestarting(int node, long nowMs) {
+        Long sinceMs = restartedMs.get(node);
+        return sinceMs != null && nowMs - sinceMs < MAX_RESTART_MS;
     }
 
     private void elected(long term, long timeMs) {

@@ -134,6 +134,44 @@ class MetadataEventsTest {
         assertThat(problems()).extracting(Problem::key).containsExactly("node-stopped@3");
     }
 
+    private void restartCleanly() {
+        apply(new BrokerLeaving(3, 3));
+        apply(new BrokerFencingChanged(3, 3, true));
+        apply(new BrokerRegistered(3, 9, new Uuid(9, 3), List.of(), Optional.empty(), true));
+    }
+
+    @Test
+    void aStartAfterACleanStopIsNoFailureUnlessItHangs() {
+        restartCleanly();
+        assertThat(problems()).extracting(Problem::key).containsExactly("node-stopped@3");
+        nowMs += 30_000;
+        assertThat(problems()).extracting(Problem::key).containsExactly("node-down@3");
+    }
+
+    @Test
+    void aNodeThatFailsJustAfterItsRestartIsDownUntilItIsActive() {
+        restartCleanly();
+        apply(new BrokerFencingChanged(3, 9, false));
+        apply(new BrokerFencingChanged(3, 9, true));
+        assertThat(problems()).extracting(Problem::key).containsExactly("node-down@3");
+        apply(new BrokerRegistered(3, 12, new Uuid(12, 3), List.of(), Optional.empty(), true));
+        assertThat(problems()).extracting(Problem::key).containsExactly("node-down@3");
+    }
+
+    @Test
+    void aProblemThatOutlastsTheRestartOfItsWitnessBeginsOnce() {
+        List<Problem> found = List.of(ProblemCode.UNDER_REPLICATED.inCluster(""));
+        new ProblemTracker(1, events::add).update(found, 10, 1_000);
+        ProblemTracker restarted = new ProblemTracker(1, events::add);
+        restarted.update(found, 20, 2_000);
+        restarted.update(List.of(), 30, 3_000);
+        new ProblemTracker(1, events::add).update(found, 40, 4_000);
+
+        assertThat(EventHistory.merge(events, List.of(), 100).events())
+                .extracting(it -> it.timeMs() + " " + it.type())
+                .containsExactly("1000 problem-began", "3000 problem-ended", "4000 problem-began");
+    }
+
     @Test
     void settingsAppearWithoutTheirValuesAndWithoutTheClustersOwnState() {
         apply(new ConfigChanged(ConfigTarget.broker(2), Map.of("ssl.key.password", "hunter2"), List.of()));
@@ -223,6 +261,6 @@ class MetadataEventsTest {
     }
 
     private List<Problem> problems() {
-        return new ClusterProblems(silent -> "").find(1, image, List.of(1, 2, 3), Optional.empty(), 2);
+        return new ClusterProblems(silent -> "", node -> changes.isRestarting(node, nowMs)).find(1, image, List.of(1, 2, 3), Optional.empty(), 2);
     }
 }

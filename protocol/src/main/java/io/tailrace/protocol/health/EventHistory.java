@@ -34,14 +34,30 @@ public record EventHistory(List<ClusterEvent> events, List<Integer> missing) {
             while (index >= 0 && !isSame(event, kept.get(similar.get(index)))) {
                 index--;
             }
-            if (index < 0) {
+            if (index >= 0) {
+                kept.set(similar.get(index), kept.get(similar.get(index)).refinedBy(event));
+            } else if (!repeatsOpenProblem(event, kept)) {
                 similar.add(kept.size());
                 kept.add(event);
-            } else {
-                kept.set(similar.get(index), kept.get(similar.get(index)).refinedBy(event));
             }
         }
         return new EventHistory(List.copyOf(kept.subList(Math.max(0, kept.size() - limit), kept.size())), missing);
+    }
+
+    /**
+     * Returns true if a starting node has found a problem of the cluster that has begun earlier, and has not ended. The
+     * origin of such an event reaches back to the first version.
+     */
+    private static boolean repeatsOpenProblem(ClusterEvent event, List<ClusterEvent> earlier) {
+        if (event.type().equals("problem-began") && event.node() == Problem.NO_NODE && event.origin().first() <= 1) {
+            for (int i = earlier.size() - 1; i >= 0; i--) {
+                ClusterEvent other = earlier.get(i);
+                if (other.node() == event.node() && other.code().equals(event.code())) {
+                    return other.type().equals(event.type());
+                }
+            }
+        }
+        return false;
     }
 
     /** Returns true if the list has the event or a copy of it. It searches from the end, where copies mostly are. */

@@ -94,8 +94,8 @@ public final class HealthMonitor {
         this.metadata = metadata;
         this.sources = sources;
         this.log = log;
-        this.clusterProblems = new ClusterProblems(sources::describeSilence);
         this.changes = new MetadataEvents(nodeId, metadata.image(), sources::describeSilence, this::record);
+        this.clusterProblems = new ClusterProblems(sources::describeSilence, node -> changes.isRestarting(node, SteadyClock.nowMs()));
         this.tracker = new ProblemTracker(nodeId, this::record);
     }
 
