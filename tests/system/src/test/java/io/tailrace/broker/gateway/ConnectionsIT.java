@@ -190,6 +190,7 @@ final class ConnectionsIT {
                     .isEqualTo("{\"disconnected\":2,\"revokedIssuers\":[],\"partial\":false,\"unreached\":[]}");
 
             socket.next("drain");
+            assertThat(socket.closeReason()).isEqualTo("connect again");
             assertThat(new String(stream.readAllBytes(), UTF_8)).contains("retry: ");
             Eventually.await().untilAsserted(() -> assertThat(connections(SHOP, "mira"))
                     .singleElement()

@@ -90,6 +90,7 @@ class GatewayStormIT {
             assertThat(afterMs).isBetween(1L, 6_000L);
             times.add(afterMs);
             assertThat(socket.closeStatus()).isEqualTo(1012);
+            assertThat(socket.closeReason()).isEqualTo("the server stops");
         }
         // Each event loop spreads its own.
         assertThat(times.size()).isGreaterThanOrEqualTo(6 / Runtime.getRuntime().availableProcessors());

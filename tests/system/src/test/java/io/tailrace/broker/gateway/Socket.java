@@ -32,6 +32,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     private final List<String> values = new ArrayList<>();
     private final StringBuilder partial = new StringBuilder();
     private final ByteArrayOutputStream partialBinary = new ByteArrayOutputStream();
+    private volatile String closeReason = "";
     private WebSocket socket;
 
     public static Socket open(HttpClient client, URI address) {
@@ -95,6 +96,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
 
     @Override
     public CompletionStage<?> onClose(WebSocket from, int status, String reason) {
+        closeReason = reason;
         closed.complete(status);
         ended.complete(null);
         return null;
@@ -137,6 +139,12 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     /** Waits for the server's close frame, and returns its status. */
     int closeStatus() throws Exception {
         return closed.get(TIMEOUT_S, TimeUnit.SECONDS);
+    }
+
+    /** Waits for the server's close frame, and returns its reason. */
+    String closeReason() throws Exception {
+        closeStatus();
+        return closeReason;
     }
 
     /** Returns the next frame of one of these types, and skips all others. */

@@ -82,6 +82,11 @@ public final class ClientMoves {
         return state() == NodeLoad.State.SERVING;
     }
 
+    /** Returns true once the node has begun to stop. */
+    public boolean isStopping() {
+        return isStopping;
+    }
+
     /** Returns true if the move of a client ends at this node. The client's new connection is counted already. */
     public boolean accepts(ClientFrame.Moving move) {
         return move.from() != nodeId && wantsClients() && clients.count() <= move.below();

@@ -610,7 +610,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     public void drain(long afterMs) {
         if (!socket.isClosed()) {
             writer.send(new ServerFrame.Drain(afterMs));
-            socket.close(FrameSocket.RESTART, "the server stops");
+            socket.close(FrameSocket.RESTART, shared.moves().isStopping() ? "the server stops" : "connect again");
         }
     }
 
