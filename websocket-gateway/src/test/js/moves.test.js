@@ -70,6 +70,27 @@ test('a subscription continues behind its last record, and the application notic
   assert.deepEqual([records.map((it) => it.offset), events, states, sockets[0].code], [[0, 1], ['open'], ['connecting', 'connected'], 4000]);
 });
 
+/** Delays the opening of the next sockets of this one's class. */
+function openAfter(socket, ...delaysMs) {
+  Object.defineProperty(Object.getPrototypeOf(socket), 'onopen', {
+    get: () => () => {},
+    set: (listener) => void setTimeout(listener, delaysMs.shift()),
+  });
+}
+
+for (const [name, delaysMs] of [['waits for a slow handshake', [4_500]], ['passes over a silent node', [Infinity, 0]]]) {
+  test(`a client of a stopping node ${name}`, async (t) => {
+    const { client, sockets, pass, say } = site(t);
+    collect(client.subscribe('t'));
+    await turn();
+    await say(0, subbed(1));
+    openAfter(sockets[0], ...delaysMs);
+    await say(0, STOPPING);
+    await pass(6_000);
+    assert.deepEqual([sockets.length - 1, sockets.at(-1).sent('sub').length], [delaysMs.length, 1]);
+  });
+}
+
 test('new records wait for the answers of the old node', async (t) => {
   const { client, sockets, say } = site(t);
   client.publish('t', 1);

@@ -64,7 +64,10 @@ export class Move {
 
   #dial() {
     const url = this.#urls[this.#attempts++ % this.#urls.length];
-    this.#after(Math.min(OPEN_MS, HEAD_START_MS * this.#attempts), () => this.#retry());
+    const { reason, withinMs } = this.#request;
+    // All clients of a stopping node dial together. A slow handshake that is abandoned only adds another one to the queue.
+    const openMs = Math.max(HEAD_START_MS, reason === 'stopping' ? withinMs / 2 : 0);
+    this.#after(Math.min(OPEN_MS, openMs * this.#attempts), () => this.#retry());
     try {
       this.#socket = this.#owner.open(url);
     } catch {

@@ -261,6 +261,7 @@ class MetadataEventsTest {
     }
 
     private List<Problem> problems() {
-        return new ClusterProblems(silent -> "", node -> changes.isRestarting(node, nowMs)).find(1, image, List.of(1, 2, 3), Optional.empty(), 2);
+        return new ClusterProblems(silent -> "", node -> changes.isRestarting(node, nowMs))
+                .find(1, image, List.of(1, 2, 3), Optional.empty(), 2);
     }
 }

@@ -49,7 +49,9 @@ public record EventHistory(List<ClusterEvent> events, List<Integer> missing) {
      * origin of such an event reaches back to the first version.
      */
     private static boolean repeatsOpenProblem(ClusterEvent event, List<ClusterEvent> earlier) {
-        if (event.type().equals("problem-began") && event.node() == Problem.NO_NODE && event.origin().first() <= 1) {
+        if (event.type().equals("problem-began")
+                && event.node() == Problem.NO_NODE
+                && event.origin().first() <= 1) {
             for (int i = earlier.size() - 1; i >= 0; i--) {
                 ClusterEvent other = earlier.get(i);
                 if (other.node() == event.node() && other.code().equals(event.code())) {

@@ -311,8 +311,8 @@ public final class ControlPlane {
                 ? Future.fromCompletionStage(log.resign())
                 : Future.succeededFuture();
         return handedOver
-                .onFailure(unconfirmed ->
-                        LOG.info("node={} stops leading the metadata log before it has heard from a successor", config.nodeId()))
+                .onFailure(unconfirmed -> LOG.info(
+                        "node={} stops leading the metadata log before it has heard from a successor", config.nodeId()))
                 .otherwiseEmpty()
                 .eventually(detector::stop)
                 .compose(any -> vertx.undeploy(deploymentId));

@@ -95,7 +95,8 @@ public final class HealthMonitor {
         this.sources = sources;
         this.log = log;
         this.changes = new MetadataEvents(nodeId, metadata.image(), sources::describeSilence, this::record);
-        this.clusterProblems = new ClusterProblems(sources::describeSilence, node -> changes.isRestarting(node, SteadyClock.nowMs()));
+        this.clusterProblems =
+                new ClusterProblems(sources::describeSilence, node -> changes.isRestarting(node, SteadyClock.nowMs()));
         this.tracker = new ProblemTracker(nodeId, this::record);
     }
 
