@@ -6,16 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.StockClients;
 import io.tailrace.browser.YjsSite;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -130,6 +136,61 @@ final class StreamRestartsIT {
                 }
             }
             StreamPackages.readWithPython(new StreamClient(ports[0]).base() + "numbers", MESSAGES);
+        }
+    }
+
+    /** The stock client ends its read without an error after three responses in a row that last less than a second. */
+    @Test
+    void aReaderThatReturnsToAStoppingNodeGetsAtMostOneShortResponse() throws Exception {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 2);
+                Admin admin = cluster.admin()) {
+            start(cluster, 1);
+            start(cluster, 2);
+            cluster.eventually(
+                    () -> assertThat(admin.describeCluster().nodes().get()).hasSize(2));
+            StockClients.createTopics(
+                    admin, new NewTopic("streams", Map.of(0, List.of(1))).configs(Map.of(StreamTopics.KEY, "true")));
+            StreamClient client = new StreamClient(ports[1]);
+            for (StreamClient each : List.of(new StreamClient(ports[0]), client)) {
+                cluster.eventually(
+                        () -> assertThat(each.put("s", TEXT, "").statusCode()).isIn(200, 201));
+            }
+            CompletableFuture<Void> reading = new CompletableFuture<>();
+            FutureTask<Integer> shortResponses = new FutureTask<>(() -> countShortResponses(client, reading));
+            Thread.startVirtualThread(shortResponses);
+            assertThat(reading).succeedsWithin(TIMEOUT);
+
+            cluster.stop(2);
+
+            assertThat(shortResponses.get()).isLessThanOrEqualTo(1);
+        }
+    }
+
+    /** Follows a stream until its node has closed the port. A slow machine can only lower the count. */
+    private static int countShortResponses(StreamClient client, CompletableFuture<Void> reading)
+            throws InterruptedException {
+        int count = 0;
+        try (HttpClient http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            while (true) {
+                long startNs = System.nanoTime();
+                int status = http.send(
+                                client.request("GET", "s?offset=-1&live=sse", "")
+                                        .build(),
+                                head -> {
+                                    if (head.statusCode() == 200) {
+                                        reading.complete(null);
+                                    }
+                                    return BodySubscribers.discarding();
+                                })
+                        .statusCode();
+                if (status == 200 && System.nanoTime() - startNs < TimeUnit.SECONDS.toNanos(1)) {
+                    count++;
+                }
+            }
+        } catch (IOException closed) {
+            reading.completeExceptionally(closed);
+            return count;
         }
     }
 

@@ -32,6 +32,12 @@ final class LiveReader implements KeepAliveConnection {
     /** The specification advises to end events after about a minute. */
     private static final long LIFETIME_MS = 60_000;
 
+    /**
+     * Events are not dismissed before this age. A reader may return to the node that sends it away, and the stock client
+     * ends its read without an error after three responses in a row that last less than a second.
+     */
+    private static final long MIN_LIFETIME_MS = 2_000;
+
     /** The connection is reset after this many pings in which it has not accepted a piece. */
     private static final int MAX_STALLED_PINGS = 3;
 
@@ -226,6 +232,12 @@ final class LiveReader implements KeepAliveConnection {
     @Override
     public void dismiss(long afterMs) {
         if (isOver || response.ended()) {
+            return;
+        }
+        long remainingMs = startMs + MIN_LIFETIME_MS - SteadyClock.nowMs();
+        boolean isLongPoll = onExpiry != null;
+        if (!isLongPoll && remainingMs > 0) {
+            shared.context().setTimer(remainingMs, due -> dismiss(afterMs));
             return;
         }
         isDismissed = true;
