@@ -363,7 +363,7 @@ class QuorumMembersTest {
         }
     }
 
-    /** Node 2 does not run, so its admission lasts. A joining node gets only the message of the failure. */
+    /** Node 2 does not run, so its admission stays pending. A joining node gets only the message of the failure. */
     @Test
     void theFailureOfASecondChangeSaysThatOneIsInProgress() throws Exception {
         try (TestQuorum quorum = new TestQuorum(dir, 600_000)) {

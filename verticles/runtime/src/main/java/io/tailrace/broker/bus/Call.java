@@ -51,7 +51,7 @@ public final class Call<Q> {
         return answer;
     }
 
-    /** Links the calls in their order, and returns the first, which stands for all on the event bus. */
+    /** Links the calls in their order, and returns the first. Only that one is sent on the event bus. */
     static <Q> Call<Q> link(List<Call<Q>> calls) {
         for (int i = 1; i < calls.size(); i++) {
             calls.get(i - 1).next = calls.get(i);
