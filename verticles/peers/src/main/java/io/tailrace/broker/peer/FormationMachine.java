@@ -33,7 +33,7 @@ final class FormationMachine {
     private static final int GREETINGS_SPARED = 12;
 
     enum State {
-        /** Looks for its cluster, and opens its data. Ends with {@link FormationMachine#takePart}. */
+        /** The node looks for its cluster and opens its data, until {@link FormationMachine#takePart} is called. */
         DISCOVERING,
         /**
          * Asks for admission, unless its log lists it and has a leader. The list alone proves nothing, because the node
@@ -332,7 +332,7 @@ final class FormationMachine {
         }
     }
 
-    /** A second process with this node's id may have taken its vote during an outage. */
+    /** Checks whether another process with this node's id has replaced it in the quorum during an outage. */
     private void checkDisplacement(Replies replies, QuorumView view, List<Effect> effects) {
         if (!hasJoined()) {
             return;

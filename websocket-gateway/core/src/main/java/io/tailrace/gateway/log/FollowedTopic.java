@@ -57,7 +57,7 @@ final class FollowedTopic implements WantedKeys {
     /** The number of event loops that use this object. {@link TailReaders} guards it. */
     int loops;
 
-    /** Only a waiting read names the followed keys, by their hashes. */
+    /** Returns no entries. The followed keys are sent as hashes, and only with reads that wait for new records. */
     @Override
     public List<KeyIndex.Entry> entries() {
         return List.of();

@@ -46,7 +46,7 @@ final class Tail {
     private @Nullable Serving serving;
     private PartitionState state = PartitionState.LIVE;
 
-    /** False if a member joined while the partition was offline, and still assumes that it is live. */
+    /** False while a member that joined an offline partition has not been told the partition's state. */
     private boolean isStateKnown = true;
 
     private int members;

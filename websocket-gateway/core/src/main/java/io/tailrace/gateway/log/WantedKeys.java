@@ -14,7 +14,7 @@ public sealed interface WantedKeys permits WantedKeys.Listed, Backlog.Group, Fol
     /** Asks for the stored batches. */
     WantedKeys ALL = new Listed(List.of());
 
-    /** Returns the keys for a single read at another node; empty for all records. A read of a local log needs none. */
+    /** Returns the keys and prefixes to list in a request to another node. An empty list requests all records. */
     List<KeyIndex.Entry> entries();
 
     /** @param entries keys and prefixes; empty for all records */

@@ -51,7 +51,7 @@ public final class Jwt {
 
     private final Access access;
 
-    /** The MAC of the last token's issuer, and the seal from which its key derives. Most tokens have the same issuer. */
+    /** Cached for the last issuer, because most tokens have the same one. Its key derives from {@link #issuerSeal}. */
     private @Nullable Mac issuerMac;
 
     private byte[] issuerSeal = {};
