@@ -92,7 +92,12 @@ final class RawSocket implements AutoCloseable {
     }
 
     /** With a mask of zeros, which is one. */
-    synchronized void send(int first, byte[] payload) throws IOException {
+    void send(int first, byte[] payload) throws IOException {
+        send(first, payload, 0);
+    }
+
+    /** Sends a frame without its last bytes. */
+    synchronized void send(int first, byte[] payload, int missingBytes) throws IOException {
         ByteBuffer frame = ByteBuffer.allocate(payload.length + 14).put((byte) first);
         if (payload.length <= 125) {
             frame.put((byte) (0x80 | payload.length));
@@ -102,7 +107,7 @@ final class RawSocket implements AutoCloseable {
             frame.put((byte) (0x80 | 127)).putLong(payload.length);
         }
         frame.putInt(0).put(payload);
-        socket.getOutputStream().write(frame.array(), 0, frame.position());
+        socket.getOutputStream().write(frame.array(), 0, frame.position() - missingBytes);
     }
 
     Frame frame() throws IOException {

@@ -17,6 +17,7 @@ import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketFrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameEncoder;
 import io.netty.handler.codec.http.websocketx.extensions.WebSocketExtension;
 import io.netty.util.ReferenceCountUtil;
@@ -248,10 +249,23 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
 
     @Override
     public void channelReadComplete(ChannelHandlerContext same) {
-        if (!hasReadMessage && !closing) {
+        if (!channel.channel().isOpen()) {
+            discardInput();
+        } else if (!hasReadMessage && !closing) {
             context.dispatch(read -> listener.onPartialMessage());
         }
         hasReadMessage = false;
+    }
+
+    /**
+     * Frees the incomplete message of a connection that the memory budget has closed. Netty reports the close only
+     * after it has read all other ready sockets, whose refused messages could fill the heap together.
+     */
+    private void discardInput() {
+        begun = null;
+        if (channel.pipeline().get(WebSocketFrameDecoder.class) != null) {
+            channel.pipeline().remove(WebSocketFrameDecoder.class);
+        }
     }
 
     private void onFrame(WebSocketFrame frame) {

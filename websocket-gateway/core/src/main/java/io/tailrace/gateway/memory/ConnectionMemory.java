@@ -48,8 +48,13 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     /** Null until the socket first leaves bytes unsent, which most never do. */
     private @Nullable SendQueue queue;
 
-    /** The bytes that a WebSocket has received of an incomplete message. */
-    private int incompleteBytes;
+    /** The bytes of the whole fragments of an incomplete message, which are in the heap. */
+    private int fragmentBytes;
+
+    /** The bytes of an incomplete frame, which Netty's decoder keeps in direct memory. */
+    private int undecodedBytes;
+
+    private int chargedUndecodedBytes;
 
     private boolean isWebSocket;
     private boolean hasTraffic;
@@ -95,7 +100,8 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     public static void frameHandled(Channel channel, int keptBytes) {
         ConnectionMemory it = of(channel);
         if (it != null) {
-            it.incompleteBytes = keptBytes;
+            it.fragmentBytes = keptBytes;
+            it.undecodedBytes = 0;
         }
     }
 
@@ -160,13 +166,14 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
         isRemoved = true;
         cancelIdleTimer();
         reservation.close();
+        tryChargeUndecoded(0);
         update(ctx);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (isWebSocket && message instanceof ByteBuf bytes) {
-            incompleteBytes += bytes.readableBytes();
+            undecodedBytes += bytes.readableBytes();
         }
         ctx.fireChannelRead(message);
     }
@@ -174,10 +181,23 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         hasTraffic = true;
-        if (!reservation.tryResize((long) heapBytes + (incompleteBytes < LARGE_MESSAGE_BYTES ? 0 : incompleteBytes))) {
+        if (!reservation.tryResize((long) heapBytes + chargeOf(fragmentBytes + undecodedBytes))
+                || !tryChargeUndecoded(chargeOf(undecodedBytes))) {
             abort();
         }
         ctx.fireChannelReadComplete();
+    }
+
+    private static int chargeOf(int incompleteBytes) {
+        return incompleteBytes < LARGE_MESSAGE_BYTES ? 0 : incompleteBytes;
+    }
+
+    private boolean tryChargeUndecoded(int bytes) {
+        if (bytes != chargedUndecodedBytes && !memory.tryAddUndecoded(bytes - chargedUndecodedBytes)) {
+            return false;
+        }
+        chargedUndecodedBytes = bytes;
+        return true;
     }
 
     @Override

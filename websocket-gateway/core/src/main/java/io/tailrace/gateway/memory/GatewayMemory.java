@@ -65,6 +65,7 @@ public final class GatewayMemory {
     private final long maxDirectBytes;
     private final AtomicLongArray used = new AtomicLongArray(Use.values().length);
     private final Map<String, Long> users = new ConcurrentHashMap<>();
+    private final AtomicLong undecodedBytes = new AtomicLong();
     private final AtomicLong refusals = new AtomicLong();
     private final AtomicLong evictions = new AtomicLong();
 
@@ -154,6 +155,19 @@ public final class GatewayMemory {
     /** Charges memory without a check, or releases it if {@code change} is negative. */
     public void add(Use use, long change) {
         used.addAndGet(use.ordinal(), change);
+    }
+
+    /**
+     * Charges direct memory for incomplete frames, or releases it if {@code change} is negative. Returns false, and
+     * counts a refusal, if the growth does not fit. The limit is an eighth, because a buffer grows by doubling.
+     */
+    boolean tryAddUndecoded(int change) {
+        if (change > 0 && undecodedBytes.get() + change > maxDirectBytes / 8) {
+            refusals.incrementAndGet();
+            return false;
+        }
+        undecodedBytes.addAndGet(change);
+        return true;
     }
 
     /** Returns true if a new WebSocket, event stream or live read is admitted. Otherwise it counts a refusal. */

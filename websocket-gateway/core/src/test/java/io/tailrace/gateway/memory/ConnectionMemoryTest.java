@@ -89,6 +89,28 @@ class ConnectionMemoryTest {
     }
 
     @Test
+    void anIncompleteFrameTakesDirectMemoryUntilItIsHandledOrClosed() {
+        Link handled = beginLargeFrame();
+        assertThat(beginLargeFrame().isOpen()).isFalse();
+
+        ConnectionMemory.frameHandled(handled, 0);
+        handled.flushInbound();
+        Link closed = beginLargeFrame();
+        assertThat(closed.isOpen()).isTrue();
+
+        closed.finishAndReleaseAll();
+        assertThat(beginLargeFrame().isOpen()).isTrue();
+        assertThat(memory.refusals()).isEqualTo(1);
+    }
+
+    private Link beginLargeFrame() {
+        Link link = connect();
+        ConnectionMemory.upgraded(link);
+        link.writeInbound(Unpooled.wrappedBuffer(new byte[BUFFER_LIMIT / 3]));
+        return link;
+    }
+
+    @Test
     void aFullNodeClosesIdleHttpConnectionsButNoWebSockets() {
         Link http = connect();
         Link socket = connect();
