@@ -6,8 +6,17 @@ const { Kafka, CompressionTypes, CompressionCodecs, logLevel } = require('kafkaj
 
 CompressionCodecs[CompressionTypes.Snappy] = require('kafkajs-snappy');
 const lz4 = require('lz4js');
+const xxh32 = require('lz4js/xxh32');
+
+// Kafka's decoder rejects frames that lack the flag for independent blocks. These frames have a single block.
+function markIndependent(frame) {
+  frame[4] |= 0x20;
+  frame[6] = xxh32.hash(0, frame, 4, 2) >> 8;
+  return frame;
+}
+
 CompressionCodecs[CompressionTypes.LZ4] = () => ({
-  compress: async encoder => Buffer.from(lz4.compress(encoder.buffer)),
+  compress: async encoder => markIndependent(Buffer.from(lz4.compress(encoder.buffer))),
   decompress: async bytes => Buffer.from(lz4.decompress(bytes)),
 });
 const zstd = new Promise(ready => require('zstd-codec').ZstdCodec.run(codec => ready(new codec.Simple())));
