@@ -48,6 +48,9 @@ public record ShareAcknowledgeApi(
         if (GroupFeature.SHARE.isOff(metadata)) {
             return refused(Errors.UNSUPPORTED_VERSION);
         }
+        if (request.groupId() == null) {
+            return refused(Errors.INVALID_REQUEST);
+        }
         if (!authorizer.allows(context, AclOperation.READ, ResourceType.GROUP, groupId)) {
             return refused(Errors.GROUP_AUTHORIZATION_FAILED);
         }

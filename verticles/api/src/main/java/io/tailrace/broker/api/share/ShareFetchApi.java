@@ -88,6 +88,9 @@ public record ShareFetchApi(
         if (GroupFeature.SHARE.isOff(metadata)) {
             return refused(Errors.UNSUPPORTED_VERSION);
         }
+        if (request.groupId() == null) {
+            return refused(Errors.INVALID_REQUEST);
+        }
         if (!authorizer.allows(context, AclOperation.READ, ResourceType.GROUP, groupId)) {
             return refused(Errors.GROUP_AUTHORIZATION_FAILED);
         }
