@@ -43,6 +43,11 @@ final class MirrorOfOldKafkaIT extends SwitchCases {
     }
 
     @Override
+    boolean hasShareGroups() {
+        return false;
+    }
+
+    @Override
     AutoCloseable startSource(Path dir, int port, String listeners, String... settings) throws Exception {
         int zooKeeperPort = FreePorts.one();
         Files.write(

@@ -232,6 +232,11 @@ abstract class SwitchCases extends MirrorCases {
         }
     }
 
+    /** Returns true if the source supports share groups. */
+    boolean hasShareGroups() {
+        return true;
+    }
+
     @Test
     void copiedOffsetsFollowTheSourceBackwardsAndIntoDeletion() throws Exception {
         TopicPartition partition = source.topic("rewound", 1);
@@ -240,19 +245,24 @@ abstract class SwitchCases extends MirrorCases {
         for (String group : groups) {
             source.commit(group, partition, 80);
         }
-        eventually(() -> source.admin
-                .alterShareGroupOffsets("removed-share", Map.of(partition, 80L))
-                .all()
-                .get());
+        List<String> shareGroups = hasShareGroups() ? List.of("removed-share") : List.of();
+        for (String group : shareGroups) {
+            eventually(() -> source.admin
+                    .alterShareGroupOffsets(group, Map.of(partition, 80L))
+                    .all()
+                    .get());
+        }
         eventually(() -> {
             mirror("rewound");
             for (String group : groups) {
                 assertThat(target.committed(group)).isEqualTo(source.committed(group));
             }
-            assertThat(target.shareOffsets("removed-share")).containsEntry(partition, 80L);
+            for (String group : shareGroups) {
+                assertThat(target.shareOffsets(group)).containsEntry(partition, 80L);
+            }
         });
         source.admin.deleteConsumerGroups(List.of("recreated", "removed")).all().get();
-        source.admin.deleteShareGroups(List.of("removed-share")).all().get();
+        source.admin.deleteShareGroups(shareGroups).all().get();
         eventually(() -> {
             mirror("rewound");
             assertThat(target.committed("recreated")).isEmpty();
