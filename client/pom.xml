@@ -61,6 +61,8 @@
         <protocol.packed>true</protocol.packed>
       </properties>
       <build>
+        <!-- Under the usual name, a later build without this profile would reuse the shaded jar. -->
+        <finalName>${project.artifactId}-library</finalName>
         <plugins>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>

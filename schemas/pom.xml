@@ -53,6 +53,8 @@
         <wire.packed>true</wire.packed>
       </properties>
       <build>
+        <!-- Under the usual name, a later build without this profile would reuse the shaded jar. -->
+        <finalName>${project.artifactId}-library</finalName>
         <plugins>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>

@@ -54,6 +54,8 @@
         <broker.packed>true</broker.packed>
       </properties>
       <build>
+        <!-- Under the usual name, a later build without this profile would reuse the shaded jar. -->
+        <finalName>${project.artifactId}-library</finalName>
         <plugins>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>

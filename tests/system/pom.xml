@@ -163,7 +163,7 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <systemPropertyVariables>
-                <tailrace.client.jar>${project.basedir}/../../client/target/tailrace-client-${project.version}.jar</tailrace.client.jar>
+                <tailrace.client.jar>${project.basedir}/../../client/target/tailrace-client-library.jar</tailrace.client.jar>
                 <tailrace.older.kafka>${project.build.directory}/older/kafka-clients.jar</tailrace.older.kafka>
               </systemPropertyVariables>
             </configuration>
