@@ -29,10 +29,11 @@ import org.jspecify.annotations.Nullable;
  * host rejects a batch that overtook its producer's first one.
  *
  * <p><b>The gateway</b> writes for browsers, which may resend unanswered records much later and in other batches. Its producers
- * always begin at 0, so the log has all records up to their last sequence. A record at or below it is reported as a duplicate,
- * without an offset if that is unknown. This holds only for producers that cannot have been forgotten: the log has seen every
- * batch since offset 0, and no producer with this id or a greater one has expired. Ids are never reused, so the log stores only
- * the greatest expired id ({@link #forgottenUpTo}).
+ * send a batch only after the previous one is acknowledged, so all records up to their last sequence were written, even if this
+ * replica has not seen them. Such a record is reported as a duplicate, without an offset if that is unknown. An unknown producer
+ * of the gateway must begin at 0 if it cannot have been forgotten: the log has seen every batch since offset 0, and no producer
+ * with this id or a greater one has expired. Ids are never reused, so the log stores only the greatest expired id
+ * ({@link #forgottenUpTo}).
  *
  * <p><b>Transactions.</b> A transaction is <em>ongoing</em> from its first batch to its marker, then <em>unreplicated</em>
  * until the high watermark has passed the marker. The first unstable offset is the least first offset of both kinds;
@@ -103,8 +104,7 @@ public final class ProducerStates {
             if (slot >= 0) {
                 return known.duplicate(slot);
             }
-            boolean wroteAll = origin == AppendOrigin.GATEWAY && batch.producerId() > forgottenUpTo;
-            if (wroteAll ? known.isPast(batch) : known.hasWritten(batch)) {
+            if (origin == AppendOrigin.GATEWAY ? known.isPast(batch) : known.hasWritten(batch)) {
                 return new ProducerVerdict.Duplicate(NO_OFFSET, known.lastOffset(), known.lastTimestamp());
             }
         }

@@ -189,9 +189,23 @@ class ProducerStatesTest {
 
         var forgetful = new ProducerStates(ProducerLimits.DEFAULT);
         forgetful.load(snapshot, 8, PID, LONG_AGO, Batches.TIMESTAMP);
-        assertThat(error(checkPage(forgetful, Batches.idempotent(PID, 0, 2, 2))))
-                .as("it may have begun later")
+        assertThat(checkPage(forgetful, Batches.idempotent(PID, 0, 2, 2)))
+                .isEqualTo(new Duplicate(-1, 7, Batches.TIMESTAMP + 1));
+        assertThat(error(check(forgetful, Batches.idempotent(PID, 0, 2, 2))))
+                .as("a Kafka producer may have begun later")
                 .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+
+    @Test
+    void aBrowsersResentRecordsAreDuplicatesAfterCompactionHasRemovedSome() {
+        var compacted = new ProducerStates(ProducerLimits.DEFAULT);
+        append(compacted, Batches.idempotent(PID, 0, 5, 3), 5);
+
+        for (int sequence = 0; sequence < 8; sequence++) {
+            assertThat(checkPage(compacted, Batches.idempotent(PID, 0, sequence, 1)))
+                    .isInstanceOf(Duplicate.class);
+        }
+        assertThat(checkPage(compacted, Batches.idempotent(PID, 0, 8, 1))).isEqualTo(ACCEPTED);
     }
 
     @Test
