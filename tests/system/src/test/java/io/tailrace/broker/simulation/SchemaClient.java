@@ -23,6 +23,9 @@ final class SchemaClient implements CheckingClient {
     private final Client client;
     private final List<Registered> registered = new ArrayList<>();
 
+    /** The node at which the last registration has timed out, or null. */
+    private Host timedOut;
+
     SchemaClient(Workload workload, Client client) {
         this.workload = workload;
         this.client = client;
@@ -34,7 +37,7 @@ final class SchemaClient implements CheckingClient {
         return client.repeat(
                 workload::isRunning,
                 () -> registered.isEmpty() || client.random.nextInt(5) == 0
-                        ? register(workload.newValue(), client.anyHost())
+                        ? registerWithFailover(workload.newValue(), client.anyHost())
                         : check(client.anyHost(), client.pick(registered)));
     }
 
@@ -43,6 +46,14 @@ final class SchemaClient implements CheckingClient {
         return register(workload.newValue(), writer)
                 .expecting(RegistryResponse::isOk)
                 .compose(response -> client.untilEachSucceeds(List.of(registered.getLast()), it -> check(reader, it)));
+    }
+
+    /** Leaves a node after a timeout. An outage has time for so few that chance could send all to the node that is cut off. */
+    private Future<RegistryResponse> registerWithFailover(long value, Host preferred) {
+        List<Host> hosts = client.hosts();
+        Host host = preferred.equals(timedOut) ? hosts.get((hosts.indexOf(preferred) + 1) % hosts.size()) : preferred;
+        long deadlineMs = workload.nowMs() + SimNode.CALL_TIMEOUT_MS;
+        return register(value, host).onComplete(done -> timedOut = workload.nowMs() >= deadlineMs ? host : null);
     }
 
     private Future<RegistryResponse> register(long value, Host host) {

@@ -45,7 +45,7 @@ final class SimNode implements ClusterLinks {
     /** A client of the gateway that may do anything. */
     static final Visitor VISITOR = new Visitor(NodeApis.NODE, "", (principal, host, operation, type, name) -> true);
 
-    private static final long CALL_TIMEOUT_MS = 20_000;
+    static final long CALL_TIMEOUT_MS = 20_000;
 
     private final SimCluster cluster;
     private final SimProcess process;
