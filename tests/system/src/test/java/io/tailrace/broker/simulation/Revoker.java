@@ -47,21 +47,12 @@ final class Revoker implements CheckingClient {
                     Token token = node.revocations()
                             .stamp(new Token(
                                     ISSUER, ISSUER, user, System.currentTimeMillis(), 0, List.of(), Token.NO_DATA, 0));
-                    return node.revocations().revoke(ISSUER, user).map(durable -> tokenToCheck(token));
+                    return node.revocations().revoke(ISSUER, user).map(token);
                 })
                 .onSuccess(token -> {
                     revoked.add(new Revoked(token, workload.nowMs()));
                     workload.onSuccess(ACTIVITY);
                 });
-    }
-
-    /**
-     * A token from a starting node outlives a revocation if the clock is set back between the two, which the manual names as
-     * a limit. All nodes must still learn of that revocation, and reject the token that a running node would have issued.
-     */
-    private static Token tokenToCheck(Token token) {
-        boolean isClockSetBack = System.currentTimeMillis() < token.issuedMs();
-        return isClockSetBack && token.knownRevocationMs() == Token.UNKNOWN ? token.withKnownRevocation(0) : token;
     }
 
     private void checkStart(Host host) {
