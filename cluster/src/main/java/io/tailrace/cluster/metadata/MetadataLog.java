@@ -48,7 +48,10 @@ public interface MetadataLog extends AutoCloseable {
      */
     default void voterResponds(int nodeId) {}
 
-    /** Returns this node's current term. Cheaper than {@link #describe}. */
+    /**
+     * Returns this node's current term. Cheaper than {@link #describe}. Once {@link #start} has returned, it is at least the
+     * term of this node's last vote, also after a restart. Leases depend on that.
+     */
     default long term() {
         return describe().term();
     }

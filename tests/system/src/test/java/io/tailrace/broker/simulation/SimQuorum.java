@@ -55,6 +55,9 @@ final class SimQuorum {
 
         /** The number of entries on its disk. */
         int stored;
+
+        /** The term on its disk. A voter that forgot it would confirm the heartbeats of a replaced controller. */
+        long storedTerm;
     }
 
     private final Scheduler scheduler;
@@ -214,6 +217,7 @@ final class SimQuorum {
             this.process = process;
             this.disk = disk;
             this.member = member;
+            this.knownTerm = member.storedTerm;
             this.id = process.host();
             this.thread = new SimThread(process);
             process.addExitListener(() -> onExit(this));
@@ -276,6 +280,7 @@ final class SimQuorum {
         private void announce(long newTerm, int newLeader) {
             if (newTerm != knownTerm || newLeader != knownLeader) {
                 knownTerm = newTerm;
+                member.storedTerm = newTerm;
                 knownLeader = newLeader;
                 notify(it -> it.onLeadership(newTerm, newLeader));
             }

@@ -139,6 +139,26 @@ class RatisMetadataLogTest {
         }
     }
 
+    /** A voter answers pings at once. In an earlier term, it would renew the lease of a replaced controller. */
+    @Test
+    void aRestartedVoterKnowsItsTermWithoutALeader() throws Exception {
+        try (TestQuorum quorum = new TestQuorum(dir)) {
+            quorum.startVoters(3);
+            long term = quorum.view().term();
+            quorum.append("a");
+            for (int node = 1; node <= 3; node++) {
+                quorum.awaitTexts(node, "a");
+            }
+            IntStream.rangeClosed(1, 3).forEach(quorum::stop);
+
+            for (int node = 1; node <= 3; node++) {
+                quorum.startAgain(node);
+                assertThat(quorum.log(node).term()).isPositive().isGreaterThanOrEqualTo(term);
+                quorum.stop(node);
+            }
+        }
+    }
+
     @Test
     void startsFromASnapshotAndKeepsTwo() throws Exception {
         String big = "x".repeat(20_000);
