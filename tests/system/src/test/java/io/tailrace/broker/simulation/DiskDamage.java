@@ -268,19 +268,22 @@ final class DiskDamage {
                 || !bytesUpTo(change.file, change.position()).equals(change.bytes);
     }
 
-    /** Returns the partitions in which the damaged host is alone in sync, and all damage lies in uncommitted records. */
+    /**
+     * Returns the partitions in which the damaged host is alone in sync, and an uncommitted record is damaged. No follower
+     * can then join the ISR, so any other damage in that log stays too.
+     */
     List<TopicPartition> uncommitted() {
         return cluster.partitions().stream()
-                .filter(this::hasOnlyUncommittedDamage)
+                .filter(this::hasUncommittedDamage)
                 .toList();
     }
 
-    private boolean hasOnlyUncommittedDamage(TopicPartition partition) {
-        OptionalLong first = inSegments.stream()
+    private boolean hasUncommittedDamage(TopicPartition partition) {
+        OptionalLong last = inSegments.stream()
                 .filter(it -> it.file.getParent().endsWith(partition.toString()))
                 .mapToLong(ChangedByte::offset)
-                .min();
-        return first.isPresent() && cluster.oracle.isOnlyAt(victim, partition, first.getAsLong());
+                .max();
+        return last.isPresent() && cluster.oracle.isOnlyAt(victim, partition, last.getAsLong());
     }
 
     private String bytesUpTo(Path path, long position) {

@@ -16,6 +16,7 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
  * Checks the invariants of replication inside the nodes, at each election, commit, truncation and deletion. It notices a
@@ -168,8 +169,9 @@ final class Oracle {
         }
         TopicPartition name = log.topicPartition();
         Partition partition = partition(name);
+        long endOffset = Math.min(highWatermark, partition.committedEnd);
         require(
-                partition.matches(log, Math.min(highWatermark, partition.committedEnd)),
+                partition.matches(log, endOffset) || matchesAcrossGap(partition, log, endOffset),
                 () -> "DIVERGENT_COMMIT: node " + caller().host() + " has other records of " + name + " below "
                         + highWatermark + " than were committed");
         if (highWatermark > partition.committedEnd) {
@@ -180,6 +182,28 @@ final class Oracle {
             checkDisks(name, partition);
             checkEligibleReplicas(name);
         }
+    }
+
+    /**
+     * Returns true if the record before the offset was compacted away, and every batch up to the first one after that gap
+     * is a committed one. A follower learns epochs from batches, so it does not know those of a gap that it has copied.
+     * Its high watermark can lie there, because a restarted leader begins with an old one.
+     */
+    private boolean matchesAcrossGap(Partition partition, PartitionLog log, long endOffset) {
+        if (!log.config().compaction().compacts()) {
+            return false;
+        }
+        Host host = cluster.host(caller().host()).orElseThrow();
+        for (RecordBatch batch : ReplicaFiles.batches(host, log.topicPartition()).values()) {
+            if (batch.nextOffset() > partition.committedEnd
+                    || batch.partitionLeaderEpoch() != partition.committedEpochs.floorEntry(batch.lastOffset()).getValue()) {
+                return false;
+            }
+            if (batch.nextOffset() >= endOffset) {
+                return batch.baseOffset() >= endOffset && partition.matches(log, batch.nextOffset());
+            }
+        }
+        return false;
     }
 
     private void commit(Partition partition, PartitionLog log, long highWatermark) {
