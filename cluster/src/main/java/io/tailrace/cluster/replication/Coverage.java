@@ -80,7 +80,7 @@ public final class Coverage {
     /** No tombstone or marker at or above this offset has expired. It is not stored, so it begins at the end of the log. */
     private long allDeletionsFrom;
 
-    /** True if this follower may have copied a gap in which a deletion had expired. */
+    /** True if this follower may have copied a gap in which a deletion had expired, or an epoch began. */
     private boolean hasUnknownGaps;
 
     // This follower's own copy: the leader's epoch and high watermarks, and how long it keeps tombstones.
@@ -120,6 +120,14 @@ public final class Coverage {
 
     /** Records that this follower copies records without looking for gaps, because the topic is not compacted now. */
     public void copiesUnchecked() {
+        hasUnknownGaps = true;
+    }
+
+    /**
+     * Records that this follower copies a gap in which an epoch may have begun. As a leader, it could not tell whether a
+     * log that ends in that gap has diverged, so such a log must be copied again.
+     */
+    public void copiesHiddenEpochStart() {
         hasUnknownGaps = true;
     }
 

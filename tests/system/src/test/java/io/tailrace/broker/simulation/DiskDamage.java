@@ -273,9 +273,7 @@ final class DiskDamage {
      * can then join the ISR, so any other damage in that log stays too.
      */
     List<TopicPartition> uncommitted() {
-        return cluster.partitions().stream()
-                .filter(this::hasUncommittedDamage)
-                .toList();
+        return cluster.partitions().stream().filter(this::hasUncommittedDamage).toList();
     }
 
     private boolean hasUncommittedDamage(TopicPartition partition) {

@@ -194,9 +194,14 @@ final class Oracle {
             return false;
         }
         Host host = cluster.host(caller().host()).orElseThrow();
-        for (RecordBatch batch : ReplicaFiles.batches(host, log.topicPartition()).values()) {
+        for (RecordBatch batch :
+                ReplicaFiles.batches(host, log.topicPartition()).values()) {
             if (batch.nextOffset() > partition.committedEnd
-                    || batch.partitionLeaderEpoch() != partition.committedEpochs.floorEntry(batch.lastOffset()).getValue()) {
+                    || batch.partitionLeaderEpoch()
+                            != partition
+                                    .committedEpochs
+                                    .floorEntry(batch.lastOffset())
+                                    .getValue()) {
                 return false;
             }
             if (batch.nextOffset() >= endOffset) {

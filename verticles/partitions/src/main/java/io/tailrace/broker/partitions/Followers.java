@@ -76,7 +76,7 @@ final class Followers {
             HostedPartition partition = partitions.hosted(answer.partition());
             if (partition != null) {
                 records = answer.records();
-                step(partition, event(partition, answer.position(), answer.answer(), nowMs), nowMs);
+                step(partition, event(partition, answer.position(), answer.answer(), records, nowMs), nowMs);
                 records = NO_RECORDS;
             }
         }
@@ -89,8 +89,12 @@ final class Followers {
     }
 
     /** Returns the event for a response. If the log may have missed a deletion, it has nothing in common with the leader's. */
-    private FollowerEvent event(
-            HostedPartition partition, FetchPosition position, @Nullable FetchAnswer answer, long nowMs) {
+    static FollowerEvent event(
+            HostedPartition partition,
+            FetchPosition position,
+            @Nullable FetchAnswer answer,
+            ByteBuffer records,
+            long nowMs) {
         if (answer == null) {
             return new FollowerEvent.Unanswered(position);
         }
@@ -102,13 +106,16 @@ final class Followers {
                 && answer.error() == Errors.NONE
                 && answer.diverging() == null
                 && follower.isAwaited(position);
+        if (isJudged && hidesEpochStart(position, records)) {
+            partition.coverage().copiesHiddenEpochStart();
+        }
         Coverage.Copy copy = isJudged
                 ? partition
                         .coverage()
                         .onResponse(
                                 position,
                                 answer.highWatermark(),
-                                answer.hasAllDeletions() ? Coverage.NONE : firstGap(position),
+                                answer.hasAllDeletions() ? Coverage.NONE : firstGap(position, records),
                                 follower.askedMs(),
                                 nowMs)
                 : Coverage.Copy.APPEND;
@@ -126,7 +133,7 @@ final class Followers {
     }
 
     /** Returns the first offset that the records of the response skip, or {@link Coverage#NONE}. */
-    private long firstGap(FetchPosition position) {
+    private static long firstGap(FetchPosition position, ByteBuffer records) {
         long next = position.fetchOffset();
         for (RecordBatchView batch = new RecordBatchView().over(records.duplicate()); batch.next(); ) {
             if (batch.baseOffset() > next || batch.recordCount() <= batch.lastOffsetDelta()) {
@@ -135,6 +142,20 @@ final class Followers {
             next = batch.nextOffset();
         }
         return Coverage.NONE;
+    }
+
+    /** Returns true if the leader epoch changes across a gap between the batches. */
+    private static boolean hidesEpochStart(FetchPosition position, ByteBuffer records) {
+        long next = position.fetchOffset();
+        int epoch = position.lastFetchedEpoch();
+        for (RecordBatchView batch = new RecordBatchView().over(records.duplicate()); batch.next(); ) {
+            if (batch.baseOffset() > next && batch.partitionLeaderEpoch() != epoch) {
+                return true;
+            }
+            next = batch.nextOffset();
+            epoch = batch.partitionLeaderEpoch();
+        }
+        return false;
     }
 
     private void sendAgain(HostedPartition partition, int leaderId, boolean isFailure, long nowMs) {

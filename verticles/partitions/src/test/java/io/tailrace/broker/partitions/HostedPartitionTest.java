@@ -13,6 +13,8 @@ import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.replication.FetchAnswer;
+import io.tailrace.cluster.replication.FetchPosition;
 import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
@@ -181,6 +183,38 @@ class HostedPartitionTest {
         }
     }
 
+    /** A former leader may have uncommitted records in such a gap, and the divergence check would not find them. */
+    @ParameterizedTest
+    @CsvSource({"5, 1, false", "5, 0, true", "1, 1, true"})
+    void aNewLeaderLetsNoFollowerCrossAGapThatHidesTheStartOfAnEpoch(long offset, int epoch, boolean mayCross) {
+        TestController controller = new TestController();
+        controller.join(1, Uuid.randomUuid());
+        TopicImage topic = controller.createTopic("compacted", List.of(1), 1);
+        PartitionKey key = PartitionKey.of(topic, 0);
+        try (ShardLog shard = open()) {
+            LogConfig config = LogConfig.from(Map.of("cleanup.policy", "compact"));
+            PartitionLog log = shard.create(key.topicPartition(), key.topicId(), config, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 2, 30_000, false, 0);
+            SimpleRecord record = new SimpleRecord(new byte[1], new byte[10]);
+            copy(log, MemoryRecords.withRecords(0, Compression.NONE, 0, record));
+            sync(shard);
+            partition.follower().step(new FollowerEvent.Followed(1, epoch), 0);
+            FetchPosition position = partition.follower().position(0).orElseThrow();
+            partition.follower().step(new FollowerEvent.Asked(position), 0);
+            MemoryRecords records = MemoryRecords.withRecords(offset, Compression.NONE, epoch, record);
+            FetchAnswer answer = new FetchAnswer(Errors.NONE, offset + 1, 0, null, offset, true);
+
+            assertThat(Followers.event(partition, position, answer, records.buffer(), 0))
+                    .isEqualTo(new FollowerEvent.Answered(position, answer));
+            copy(log, records, epoch);
+            sync(shard);
+            partition.coverage().beginLeading();
+
+            assertThat(log.epochEnd(0).endOffset()).isGreaterThanOrEqualTo(offset);
+            assertThat(partition.coverage().hasAllDeletionsFrom(offset - 1)).isEqualTo(mayCross);
+        }
+    }
+
     private ShardLog open() {
         return ShardLog.open(
                 LogDirectories.open(new RealDisk(), List.of(directory)),
@@ -197,9 +231,13 @@ class HostedPartitionTest {
     }
 
     private static void copy(PartitionLog log, MemoryRecords records) {
+        copy(log, records, 0);
+    }
+
+    private static void copy(PartitionLog log, MemoryRecords records, int leaderEpoch) {
         ByteBuffer batch = ByteBuffer.allocateDirect(records.sizeInBytes());
         batch.put(records.buffer()).flip();
-        assertThat(log.append(batch, 0, AppendOrigin.REPLICATION, TransactionTerms.NONE, 0))
+        assertThat(log.append(batch, leaderEpoch, AppendOrigin.REPLICATION, TransactionTerms.NONE, 0))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 }
