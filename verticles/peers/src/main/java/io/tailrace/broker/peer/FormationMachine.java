@@ -9,6 +9,7 @@ import io.tailrace.broker.peer.FormationVote.Verdict;
 import io.tailrace.broker.quorum.Lineage;
 import io.tailrace.cluster.metadata.QuorumView;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -264,7 +265,9 @@ final class FormationMachine {
                 : 0;
         List<Reply> led = ofOwnCluster(replies).filter(it -> it.leaderId() >= 0).toList();
         referred = led.stream().flatMap(it -> it.leaderAddress().stream()).collect(Collectors.toSet());
+        // A leader's own response comes first. A node whose admission was cut short names the former leader forever.
         Optional<PeerAddress> leader = led.stream()
+                .sorted(Comparator.comparing(it -> it.leaderId() != idOf(it.sender())))
                 .flatMap(it -> Optional.ofNullable(addresses.get(it.leaderId())).stream())
                 .findFirst();
         if (!round.hasLeader()) {

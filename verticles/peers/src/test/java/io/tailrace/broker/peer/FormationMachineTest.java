@@ -68,6 +68,16 @@ class FormationMachineTest {
     }
 
     @Test
+    void aNodeAsksTheLeaderWhateverOtherJoiningNodesBelieve() {
+        for (int id = 4; id < 20; id++) {
+            Reply outdated = reply(started(id, "c", "new"), view(3, 1, "d1", "d2", "d3"));
+
+            assertThat(round(view(3, 1), outdated, reply(leader, view(1, 2, "d1"))))
+                    .containsExactly(ASK);
+        }
+    }
+
+    @Test
     void anElectedNodeStopsAsking() {
         node.joinEnded(false);
 
