@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.ElectionType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -149,6 +150,8 @@ class FaultStatusIT {
             case SLOW_LINK -> {
                 // A slow link harms nobody until the load exceeds it.
                 Referee.Step throttle = () -> {
+                    // Earlier faults may have left the node with all leaderships, and so with nothing to copy.
+                    view.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
                     site.throttle(node, 500_000);
                     flood();
                 };
