@@ -151,7 +151,10 @@ class FaultStatusIT {
                 // A slow link harms nobody until the load exceeds it.
                 Referee.Step throttle = () -> {
                     // Earlier faults may have left the node with all leaderships, and so with nothing to copy.
-                    view.admin().electLeaders(ElectionType.PREFERRED, null).partitions().get();
+                    view.admin()
+                            .electLeaders(ElectionType.PREFERRED, null)
+                            .partitions()
+                            .get();
                     site.throttle(node, 500_000);
                     flood();
                 };

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.controller.TestController;
+import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
@@ -78,6 +79,29 @@ class NewLeaderTest {
 
             assertThat(TestNode.await(end).results()).containsExactly(new ListOffsets.Result(Errors.NONE, -1, 1, 1));
         });
+    }
+
+    /** Other threads apply the metadata and renew the lease, so both can happen during one task of a shard. */
+    @Test
+    void aRenewedLeaseDoesNotCoverAPartitionThatWasLostMeanwhile() {
+        PartitionKey key = PartitionKey.of(controller.createTopic("lost", List.of(1, 2, 3), 1), 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> errorOf(node.send(key, 10)) == Errors.NONE);
+        node.hasLease(false);
+        Future<Append.Reply> waiting = node.send(key, 10);
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> node.described(key).orElseThrow().logEndOffset() == 2);
+
+        node.lease(() -> {
+            controller.fence(1, true);
+            node.hasLease(true);
+            return true;
+        });
+
+        assertThat(errorOf(waiting)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    private static Errors errorOf(Future<Append.Reply> reply) {
+        return TestNode.await(reply).results().getFirst().error();
     }
 
     @Test

@@ -30,6 +30,7 @@ import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.config.BrokerConfigKeys;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.LogSlice;
 import io.tailrace.protocol.time.SteadyClock;
@@ -73,7 +74,7 @@ final class TestNode implements AutoCloseable {
     private final Uuid incarnation = Uuid.randomUuid();
     private final FailingDisk disk = new FailingDisk();
     private final List<PartitionLogVerticle> logs = new ArrayList<>();
-    private volatile boolean hasLease = true;
+    private volatile Lease lease = () -> true;
     private final List<String> deployed = new CopyOnWriteArrayList<>();
 
     TestNode(int id, Path directory, TestController controller, TestWire wire) {
@@ -115,7 +116,7 @@ final class TestNode implements AutoCloseable {
                 () -> {},
                 controller,
                 incarnation,
-                () -> hasLease,
+                () -> lease.isHeld(),
                 new LogDirMoveThrottle(id),
                 Optional.empty());
         for (int shard = 0; shard < shards; shard++) {
@@ -289,7 +290,11 @@ final class TestNode implements AutoCloseable {
 
     /** Whether the node believes that the controller hears of it. */
     void hasLease(boolean is) {
-        hasLease = is;
+        lease(() -> is);
+    }
+
+    void lease(Lease replacement) {
+        lease = replacement;
     }
 
     /** The error that a consumer gets when it continues at an offset. */

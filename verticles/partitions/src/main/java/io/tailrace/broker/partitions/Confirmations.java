@@ -64,8 +64,19 @@ final class Confirmations {
 
     /** Returns true if the lease or a confirmation rules out that this node was replaced without its consent. */
     boolean isAssured(PartitionKey key) {
-        return lease.isHeld()
+        return (lease.isHeld() && !partitions.get().isOutdated(key))
                 || Objects.equals(confirmed.get(key), partitions.get().leaderEpoch(key));
+    }
+
+    /**
+     * Returns true if the partition's leader may acknowledge records that only it has. A renewed lease vouches for the
+     * node's metadata, in which the leader may have a successor that it has not been told of. So the lease is read first.
+     */
+    boolean coversUncommitted(HostedPartition partition) {
+        return lease.coversUncommitted()
+                && (partition.leader().hasLease()
+                        || partitions.get().newestEpoch(partition.key())
+                                <= partition.leader().leaderEpoch());
     }
 
     /** Returns true if a request that has just arrived must {@link #await} a round. Call this once for each. */

@@ -220,6 +220,16 @@ final class HostedPartitions {
                 .orElse(-1);
     }
 
+    /** Returns true if the node's metadata has a later leader epoch than this shard has applied. */
+    boolean isOutdated(PartitionKey key) {
+        return metadata.image().version() > roles.image().version() && newestEpoch(key) > leaderEpoch(key);
+    }
+
+    /** Returns the leader epoch in the node's metadata, or -1. */
+    int newestEpoch(PartitionKey key) {
+        return key.in(metadata.image()).map(PartitionImage::leaderEpoch).orElse(-1);
+    }
+
     /**
      * Returns the list in which fetches wait for a partition that has no log yet. They are answered when the log is
      * created, or when this node stops being the leader.

@@ -55,7 +55,6 @@ final class LeaderHost {
     private final ReplicaWindows windows;
     private final LogMetrics meters;
     private final ProducerOrder order;
-    private final Lease lease;
     private final Confirmations confirmations;
 
     /** The clock of the leaders' machines. A follower does not lag for the time in which this shard was blocked. */
@@ -77,7 +76,6 @@ final class LeaderHost {
             Confirmations confirmations) {
         this.confirmations = confirmations;
         this.order = new ProducerOrder(lease);
-        this.lease = lease;
         this.windows = windows;
         this.replies = replies;
         this.deadlines = deadlines;
@@ -156,7 +154,7 @@ final class LeaderHost {
     }
 
     private void updateLease(HostedPartition partition, long nowMs) {
-        boolean isHeld = lease.coversUncommitted();
+        boolean isHeld = confirmations.coversUncommitted(partition);
         if (isHeld != partition.leader().hasLease()) {
             apply(partition, new LeaderEvent.LeaseChanged<>(isHeld), nowMs);
         }
@@ -381,7 +379,10 @@ final class LeaderHost {
                 confirmations.await(
                         all.stream().map(it -> it.partition.key()).toList(), () -> all.forEach(this::abandonIfInVain));
             } else {
-                all.forEach(it -> step(it.partition, new LeaderEvent.LeaseChanged<>(lease.coversUncommitted()), nowMs));
+                for (Ticket ticket : all) {
+                    boolean isHeld = confirmations.coversUncommitted(ticket.partition);
+                    step(ticket.partition, new LeaderEvent.LeaseChanged<>(isHeld), nowMs);
+                }
             }
             if (waiting) {
                 scheduleCheck(nowMs);
