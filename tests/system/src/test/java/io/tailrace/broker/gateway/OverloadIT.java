@@ -7,6 +7,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tailrace.broker.chaos.RootSite;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.access.Certificates;
@@ -52,6 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("cluster")
 @Timeout(300)
 @EnabledOnOs(OS.LINUX)
+@ResourceLock(value = RootSite.NETWORK, mode = ResourceAccessMode.READ)
 final class OverloadIT {
 
     private static final List<String> JVM = List.of(

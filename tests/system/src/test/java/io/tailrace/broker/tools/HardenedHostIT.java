@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tailrace.broker.chaos.RootSite;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
@@ -28,6 +31,7 @@ import org.junit.jupiter.api.condition.OS;
 /** A read-only root or installation, and restricted temporary directories, which each test mounts in a namespace of its own. */
 @Tag("cluster")
 @EnabledOnOs(OS.LINUX)
+@ResourceLock(value = RootSite.NETWORK, mode = ResourceAccessMode.READ)
 final class HardenedHostIT {
 
     private static final String READ_ONLY_INSTALLATION =
