@@ -215,9 +215,6 @@ SECTIONS = {
         **{name: title if title.startswith('…') else '`quiet`: ' + title for name, title in LATENCY.items()},
         'memory.resident': 'resident memory after these, MiB',
     })),
-    'tls': Section(30, [f'{BENCH} --peer none --tls --only bulk --scale 0.5 --warm 8 --rounds 6'], Comparison([OURS], {
-        'bulk.cpu_without_jit': '`bulk` with TLS: CPU seconds for a GB',
-    })),
     'three-nodes': Section(300, [
         f'{BOTH} --peer tailrace-unsynced --nodes 3 --only flood,bulk,memory --scale 0.5 --warm 4 --rounds 4',
     ], Comparison([*beside(DURABLE), UNSYNCED, KAFKA, (UNSYNCED, KAFKA)], {
