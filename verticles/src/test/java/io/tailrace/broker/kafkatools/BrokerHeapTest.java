@@ -7,6 +7,8 @@ import io.tailrace.support.Command;
 import io.tailrace.support.Golden;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,7 +64,8 @@ class BrokerHeapTest {
         for (String file : new String[] {"tailrace", "jvm/common", "jvm/broker", "jvm/large-heap"}) {
             Files.copy(Golden.REPOSITORY.resolve("bin").resolve(file), bin.resolve(file));
         }
-        Files.createFile(home.resolve("tailrace.jar"));
+        // Java 21 opens the jar even for -version.
+        new JarOutputStream(Files.newOutputStream(home.resolve("tailrace.jar")), new Manifest()).close();
         return Command.of(bin.resolve("tailrace").toString(), "start")
                 .env("JAVA_HOME", System.getProperty("java.home"))
                 .env("CACHE_DIRECTORY", "/dev/null") // no folder, so no archive is made
