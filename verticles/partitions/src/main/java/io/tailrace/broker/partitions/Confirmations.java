@@ -69,8 +69,8 @@ final class Confirmations {
     }
 
     /**
-     * Returns true if the partition's leader may acknowledge records that only it has. A renewed lease vouches for the
-     * node's metadata, in which the leader may have a successor that it has not been told of. So the lease is read first.
+     * Returns true if the partition's leader may acknowledge records that only it has. A renewed lease counts only if
+     * the node's metadata names no successor. The lease is read first, because the node updates its metadata before it.
      */
     boolean coversUncommitted(HostedPartition partition) {
         return lease.coversUncommitted()

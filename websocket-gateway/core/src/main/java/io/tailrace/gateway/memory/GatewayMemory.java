@@ -159,7 +159,8 @@ public final class GatewayMemory {
 
     /**
      * Charges direct memory for incomplete frames, or releases it if {@code change} is negative. Returns false, and
-     * counts a refusal, if the growth does not fit. The limit is an eighth, because a buffer grows by doubling.
+     * counts a refusal, if the growth does not fit. Buffers grow by doubling, so the limit of an eighth keeps them
+     * within a quarter of the direct memory.
      */
     boolean tryAddUndecoded(int change) {
         if (change > 0 && undecodedBytes.get() + change > maxDirectBytes / 8) {
