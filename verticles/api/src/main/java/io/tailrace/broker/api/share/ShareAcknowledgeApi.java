@@ -43,12 +43,12 @@ public record ShareAcknowledgeApi(
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, ShareAcknowledgeRequestData request) {
-        String groupId = Objects.requireNonNullElse(request.groupId(), "");
+        String groupId = request.groupId();
         String memberId = Objects.requireNonNullElse(request.memberId(), "");
         if (GroupFeature.SHARE.isOff(metadata)) {
             return refused(Errors.UNSUPPORTED_VERSION);
         }
-        if (request.groupId() == null) {
+        if (groupId == null) {
             return refused(Errors.INVALID_REQUEST);
         }
         if (!authorizer.allows(context, AclOperation.READ, ResourceType.GROUP, groupId)) {

@@ -83,12 +83,12 @@ public record ShareFetchApi(
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, ShareFetchRequestData request) {
-        String groupId = text(request.groupId());
+        String groupId = request.groupId();
         String memberId = text(request.memberId());
         if (GroupFeature.SHARE.isOff(metadata)) {
             return refused(Errors.UNSUPPORTED_VERSION);
         }
-        if (request.groupId() == null) {
+        if (groupId == null) {
             return refused(Errors.INVALID_REQUEST);
         }
         if (!authorizer.allows(context, AclOperation.READ, ResourceType.GROUP, groupId)) {
