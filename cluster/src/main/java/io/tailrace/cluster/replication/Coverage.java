@@ -80,7 +80,7 @@ public final class Coverage {
     /** No tombstone or marker at or above this offset has expired. It is not stored, so it begins at the end of the log. */
     private long allDeletionsFrom;
 
-    /** True if this follower may have copied a gap in which a deletion had expired, or an epoch began. */
+    /** True if this follower may have copied a gap that hides an expired deletion or the start of an epoch. */
     private boolean hasUnknownGaps;
 
     // This follower's own copy: the leader's epoch and high watermarks, and how long it keeps tombstones.

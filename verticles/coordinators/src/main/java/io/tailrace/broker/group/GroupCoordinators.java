@@ -80,6 +80,8 @@ public final class GroupCoordinators {
      * replicas confirm that it leads, because it would keep answering their heartbeats while its successor expels them.
      */
     public Future<GroupReply> ask(GroupRequest request) {
+        // The lease is read first, because a renewal does not cover metadata that was read before it.
+        boolean hasLease = lease.isHeld();
         Optional<TopicImage> topic = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME);
         if (topic.isEmpty() || topic.get().partitions().isEmpty()) {
             return NOT_HERE;
@@ -91,7 +93,7 @@ public final class GroupCoordinators {
         }
         // An outdated offset would make a consumer go back, so it is not worth even a moment's doubt.
         boolean isInDoubt = request instanceof OffsetRequest.Fetch
-                ? !lease.isHeld() || partitions.get(partition).handingOver()
+                ? !hasLease || partitions.get(partition).handingOver()
                 : lease.isLost();
         if (!isInDoubt) {
             return ask(partition, request);

@@ -81,23 +81,55 @@ class NewLeaderTest {
         });
     }
 
-    /** Other threads apply the metadata and renew the lease, so both can happen during one task of a shard. */
     @Test
     void aRenewedLeaseDoesNotCoverAPartitionThatWasLostMeanwhile() {
-        PartitionKey key = PartitionKey.of(controller.createTopic("lost", List.of(1, 2, 3), 1), 0);
-        await().atMost(Duration.ofSeconds(60)).until(() -> errorOf(node.send(key, 10)) == Errors.NONE);
+        PartitionKey key = ledWithOneRecord();
         node.hasLease(false);
         Future<Append.Reply> waiting = node.send(key, 10);
         await().atMost(Duration.ofSeconds(60))
                 .until(() -> node.described(key).orElseThrow().logEndOffset() == 2);
 
+        replaceLeaderAtNextLeaseCheck();
+
+        assertThat(errorOf(waiting)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    /** The successor may have that offset, and OFFSET_OUT_OF_RANGE would reset the consumer. */
+    @Test
+    void aReplacedLeaderWithARenewedLeaseRedirectsAFetchBeyondItsEnd() {
+        PartitionKey key = ledWithOneRecord();
+        assertThat(node.fetched(key, 5)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+
+        replaceLeaderAtNextLeaseCheck();
+
+        assertThat(node.fetched(key, 5)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    /** The successor may have the missing batches, and the producer would store them again in a new epoch. */
+    @Test
+    void aReplacedLeaderWithARenewedLeaseRedirectsAProducerThatSkipsSequences() {
+        PartitionKey key = ledWithOneRecord();
+        assertThat(errorOf(node.send(key, 7, 0))).isEqualTo(Errors.NONE);
+        assertThat(errorOf(node.send(key, 7, 5))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+
+        replaceLeaderAtNextLeaseCheck();
+
+        assertThat(errorOf(node.send(key, 7, 5))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    private PartitionKey ledWithOneRecord() {
+        PartitionKey key = PartitionKey.of(controller.createTopic("lost", List.of(1, 2, 3), 1), 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> errorOf(node.send(key, 10)) == Errors.NONE);
+        return key;
+    }
+
+    /** Other threads apply the metadata and renew the lease, so both can happen during one task of a shard. */
+    private void replaceLeaderAtNextLeaseCheck() {
         node.lease(() -> {
             controller.fence(1, true);
             node.hasLease(true);
             return true;
         });
-
-        assertThat(errorOf(waiting)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
     private static Errors errorOf(Future<Append.Reply> reply) {

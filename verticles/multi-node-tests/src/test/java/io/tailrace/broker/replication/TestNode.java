@@ -229,6 +229,17 @@ final class TestNode implements AutoCloseable {
         ByteBuffer records = MemoryRecords.withRecords(
                         Compression.NONE, new SimpleRecord(SteadyClock.nowMs(), new byte[bytes]))
                 .buffer();
+        return send(partition, records);
+    }
+
+    /** As above, by an idempotent producer. */
+    Future<Append.Reply> send(PartitionKey partition, long producerId, int sequence) {
+        MemoryRecords records =
+                MemoryRecords.withIdempotentRecords(Compression.NONE, producerId, (short) 0, sequence, record("value"));
+        return send(partition, records.buffer());
+    }
+
+    private Future<Append.Reply> send(PartitionKey partition, ByteBuffer records) {
         Append append = new Append(
                 Append.Origin.CLIENT, (short) 1, Long.MAX_VALUE, List.of(new Append.Part(partition, -1, records)), 1);
         return bus.ask(bus.shardOf(partition), append);

@@ -64,8 +64,13 @@ final class Confirmations {
 
     /** Returns true if the lease or a confirmation rules out that this node was replaced without its consent. */
     boolean isAssured(PartitionKey key) {
-        return (lease.isHeld() && !partitions.get().isOutdated(key))
+        return hasLease(key)
                 || Objects.equals(confirmed.get(key), partitions.get().leaderEpoch(key));
+    }
+
+    /** Returns true if the node holds its lease, and this shard has applied the partition's newest leader epoch. */
+    boolean hasLease(PartitionKey key) {
+        return lease.isHeld() && !partitions.get().isOutdated(key);
     }
 
     /**

@@ -5,7 +5,6 @@ import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.machine.RunningClock;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.replication.LeaderEffect;
 import io.tailrace.cluster.replication.LeaderEvent;
@@ -72,10 +71,9 @@ final class LeaderHost {
             IsrProposals proposals,
             ReplicaWindows windows,
             LogMetrics meters,
-            Lease lease,
             Confirmations confirmations) {
         this.confirmations = confirmations;
-        this.order = new ProducerOrder(lease);
+        this.order = new ProducerOrder(confirmations::hasLease);
         this.windows = windows;
         this.replies = replies;
         this.deadlines = deadlines;

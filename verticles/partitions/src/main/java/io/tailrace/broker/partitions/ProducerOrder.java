@@ -3,11 +3,11 @@ package io.tailrace.broker.partitions;
 
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.RefusedBatches;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.util.List;
+import java.util.function.Predicate;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +33,11 @@ final class ProducerOrder {
 
     private final RefusedBatches<PartitionKey> refused = new RefusedBatches<>();
     private final RecordBatchView view = new RecordBatchView();
-    private final Lease lease;
+    private final Predicate<PartitionKey> hasLease;
 
-    ProducerOrder(Lease lease) {
-        this.lease = lease;
+    /** @param hasLease see {@link Confirmations#hasLease} */
+    ProducerOrder(Predicate<PartitionKey> hasLease) {
+        this.hasLease = hasLease;
     }
 
     /**
@@ -77,7 +78,7 @@ final class ProducerOrder {
         // it.
         if (!(earlier.exception() instanceof RetriableException) || earlier == Errors.CORRUPT_MESSAGE) {
             // A replaced leader lacks the producer's latest batches, and the producer would resend them in a new epoch.
-            return lease.isHeld() ? result : Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER);
+            return hasLease.test(part.partition()) ? result : Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER);
         }
         String message = "an earlier batch of producer " + view.producerId() + " was rejected with this error";
         return new Append.Result(earlier, -1, -1, result.logStartOffset(), List.of(), message);

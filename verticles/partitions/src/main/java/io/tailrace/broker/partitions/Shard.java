@@ -142,8 +142,7 @@ final class Shard implements ReadPipeline.Host {
         pipeline = new ReadPipeline(context, replies, reader, recent, loader, remote, this);
         parked = new ParkedReads(replies, deadlines, pipeline, settings.followersServe());
         proposals = new IsrProposals(context, deps.controller(), settings.nodeId());
-        leaders = new LeaderHost(
-                replies, deadlines, touched, parked, proposals, windows, deps.meters(), deps.lease(), confirmations);
+        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters(), confirmations);
         reads = new Reads(replies, leaders, parked, reader, windows, settings.followersServe());
         failures = new FailureReports(context, deps.controller(), settings.nodeId(), deps.onCorruption());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, settings.followersServe());
