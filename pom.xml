@@ -599,6 +599,9 @@
               <!-- For the compilers that Maven on a JDK below 21 starts: they are done before the thorough JIT would pay. A newer one compiles itself, with .mvn/jvm.config. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
+              <!-- javac starts with a heap of 8 MiB, and grows it by full collections. -->
+              <arg>-J-Xms256m</arg>
+              <arg>-J-XX:MetaspaceSize=128m</arg>
             </compilerArgs>
           </configuration>
         </plugin>

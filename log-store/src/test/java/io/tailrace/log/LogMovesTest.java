@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LogMovesTest {
@@ -67,6 +68,7 @@ class LogMovesTest {
     }
 
     @Test
+    @Tag("slow")
     void aLogMovesWhileItIsWrittenTo() {
         ShardLog shard = open();
         PartitionLog log = shard.create(T0, ID, SMALL, 0);

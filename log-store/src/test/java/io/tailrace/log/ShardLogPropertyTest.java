@@ -4,6 +4,7 @@ package io.tailrace.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A shard against a plain model on a disk that crashes, tears, fails and fills up. Each seed is a run of some hundred steps;
  * a failure names its seed, and {@code -Dtailrace.seed=N} runs that one alone.
  */
+@Tag("slow")
 class ShardLogPropertyTest {
 
     private static final int STEPS = 250;

@@ -21,6 +21,7 @@ import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -99,6 +100,7 @@ class WideGapsTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
     void keepsEverySyncedRecordAndLeavesNoHole(long seed) {
         Random random = new Random(seed);
         commit(shard);

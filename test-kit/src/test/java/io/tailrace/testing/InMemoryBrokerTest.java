@@ -27,6 +27,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applications with the reactive client on an in-memory broker. */
@@ -116,6 +117,7 @@ class InMemoryBrokerTest {
     }
 
     @Test
+    @Tag("slow")
     void recordsOfAKeyStayInOrderWhilePartitionsMove() {
         broker.createTopic("orders", 4);
         Map<String, ConcurrentLinkedQueue<String>> seen = new ConcurrentHashMap<>();
@@ -175,6 +177,7 @@ class InMemoryBrokerTest {
     }
 
     @Test
+    @Tag("slow")
     void aMemberThatWasSilentForTooLongJoinsAgain() {
         run(consumer.process("workers", "orders", order -> producer.send(new ProducerRecord<>("bills", order.value())))
                 .run());

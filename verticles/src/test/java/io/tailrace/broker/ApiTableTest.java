@@ -23,10 +23,12 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The table of APIs in the documentation matches the APIs that a running node advertises. */
+@Tag("slow")
 final class ApiTableTest {
 
     /** Length, key 18, version 0, correlation id 1, no client id. */

@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -74,6 +75,7 @@ final class RecordReaderTest {
     }
 
     @Test
+    @Tag("slow")
     void aDamagedFileGivesRecordsOrAMessage() throws IOException {
         Random random = new Random(81);
         String marks = "\"',;\t\r\n\\[]{}: 0#";

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** No schema blocks the registry or fills its heap. Without the limits, each of these takes hours or gigabytes. */
 @Timeout(value = 170, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("slow")
 final class RegistryLimitsTest {
 
     private static final String JSON = "'schemaType':'JSON'";

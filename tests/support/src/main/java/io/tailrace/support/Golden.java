@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /**
- * Files of the repository that follow from the code. A test compares; {@code mvn verify -Dtailrace.regenerate=true} writes them instead.
+ * Files of the repository that follow from the code. A test compares; {@code -Dtailrace.regenerate=true} writes them instead.
  */
 public final class Golden {
 

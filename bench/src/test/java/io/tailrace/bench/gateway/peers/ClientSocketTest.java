@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class ClientSocketTest implements ClientSocket.Listener {
     private final Vertx vertx = Vertx.vertx();
     private final List<String> received = new ArrayList<>();

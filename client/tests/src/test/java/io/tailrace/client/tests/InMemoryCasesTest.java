@@ -3,7 +3,9 @@ package io.tailrace.client.tests;
 
 import io.tailrace.testing.InMemoryBroker;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 
+@Tag("slow")
 class InMemoryCasesTest extends BrokerCases {
 
     private static final InMemoryBroker BROKER = InMemoryBroker.start();

@@ -17,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.ProducerFencedException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -50,6 +51,7 @@ class ReactorTest extends InMemoryFixture {
     }
 
     @Test
+    @Tag("slow")
     void exactlyOnceContinuesAfterAnOutageInWhichItsTransactionExpires() {
         Map<String, Object> properties =
                 Map.of("group.id", group, "auto.offset.reset", "earliest", "transactional.id", "billing-1");

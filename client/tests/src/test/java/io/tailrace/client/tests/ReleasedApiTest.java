@@ -33,10 +33,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Programs that were compiled against the last release must run without recompiling. */
+@Tag("slow")
 class ReleasedApiTest extends InMemoryFixture {
 
     private static final List<Class<?>> LIBRARIES = List.of(

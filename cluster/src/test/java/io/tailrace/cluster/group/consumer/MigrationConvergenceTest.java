@@ -16,12 +16,14 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Up to five members of either protocol come, work, leave and die in any order, so that the group changes its kind again and again. At every
  * moment no partition is read by two of them, and the log matches the machine's state; when they have calmed down, everything is read.
  */
+@Tag("slow")
 class MigrationConvergenceTest {
 
     private static final int RUNS = 200;

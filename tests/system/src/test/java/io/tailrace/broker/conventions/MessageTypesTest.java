@@ -25,12 +25,14 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A message is passed by reference within a node, so only a cluster would reveal a component that cannot be encoded. Only a rolling upgrade or
  * an old backup would reveal a renamed or reordered one.
  */
+@Tag("slow")
 final class MessageTypesTest {
 
     private static final Set<Class<?>> CONTAINERS = Set.of(Optional.class, List.class, Map.class, SortedMap.class);

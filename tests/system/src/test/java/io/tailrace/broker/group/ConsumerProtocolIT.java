@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Stock Java consumers with {@code group.protocol=consumer} against a node on real files and sockets. */
 @Timeout(120)
 @Tag("smoke")
+@Tag("slow")
 final class ConsumerProtocolIT {
 
     @TempDir

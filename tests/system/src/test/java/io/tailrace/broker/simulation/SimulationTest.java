@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code -Dtailrace.seed=N} repeats one, or selects the first of many. {@code -Dtailrace.mistake=NAME} plants a mistake in
  * these seeds.
  */
+@Tag("slow")
 class SimulationTest {
 
     /** Set by {@code -Pcluster} and {@code bin/test}. */

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Stock transactional producers and consumers that read committed records, against a node. */
 @Tag("smoke")
+@Tag("slow")
 class TransactionsIT {
 
     /** No longer than the transaction timeout, which must not be the reason that a transaction ends. */

@@ -8,6 +8,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class MarkerGateTest {
@@ -33,6 +34,7 @@ final class MarkerGateTest {
     }
 
     @Test
+    @Tag("slow")
     void aHoldThatIsNeverReleasedEndsByItselfAndDoesNotCount() {
         gate.hold(1, false).await();
 

@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients that connect and say nothing, as pools and agents of monitoring do by the thousand. */
@@ -25,6 +26,7 @@ final class IdleConnectionsTest {
     }
 
     @Test
+    @Tag("slow")
     void anIdleConnectionTakesNoMoreHeapThanIsCountedForIt() throws IOException {
         List<SocketChannel> clients = new ArrayList<>();
         ListenerFixture broker = ListenerFixture.start();

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The credentials of roles, from a server on loopback. Each role here names that server, so no request goes to a default address. */
+@Tag("slow")
 final class RoleLoginTest {
 
     private static final long TIMEOUT_MS = 60_000;
