@@ -71,7 +71,8 @@ export function records(page, place, topic, known, load) {
   const nothing = h('div');
   const foot = h('div', { class: 'pager' });
   const stop = button('', { kind: 'small', onclick: () => (reading?.running ? reading.pause() : reading?.resume()) });
-  const saver = menu('Save', [['As JSON lines', () => save(topic, wanted, 'jsonl', shownOf(topic), known().bytes)], ['As CSV', () => save(topic, wanted, 'csv', shownOf(topic), known().bytes)]], { name: 'save', kind: 'quiet small' });
+  const saveAs = (kind) => save(topic, wanted, kind, shownOf(topic), known().bytes + known().remoteBytes);
+  const saver = menu('Save', [['As JSON lines', () => saveAs('jsonl')], ['As CSV', () => saveAs('csv')]], { name: 'save', kind: 'quiet small' });
   let reading = null;
   let found = [];
   let typing;

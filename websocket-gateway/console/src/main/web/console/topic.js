@@ -17,6 +17,9 @@ import { keeps } from './topics.js';
 
 const TABS = [['records', 'Records'], ['streams', 'Streams'], ['consumers', 'Consumers'], ['partitions', 'Partitions'], ['configuration', 'Configuration']];
 
+/** How long a node caches the figures of partitions, as in PartitionStats. */
+const CACHE_MS = 1_000;
+
 /** Without a leader, no replica is shown as in sync. */
 function replica(node, { isr, leader }) {
   const tone = leader < 0 || !isr.includes(node) ? 'out' : 'in';
@@ -36,11 +39,14 @@ export async function topic(page, id, tab = 'records') {
   const facts = h('div', { class: 'facts' });
   const content = h('div', { class: 'tab' });
   let wrote = () => {};
+  let requests = 0;
+  let lastApplied = 0;
+  let lastFresh;
 
   const acts = [
     mayProduce(known) && ['Write a file', () => importFile(id, known, () => wrote())],
     mayOn(known, 'alter') && !known.internal && !known.streams && ['Add partitions', addPartitions],
-    may('alter') && ['Move partitions', () => movePartitions(known, load)],
+    may('alter') && ['Move partitions', () => movePartitions(known, () => load({ fresh: true }))],
     mayCreateTopics() && mayOn(known, 'describe-configs') && ['Copy the topic', () => (location.hash = `#/topics?copy=${name(id)}`)],
     mayOn(known, 'delete') && !known.internal && ['Delete all records', purge],
     mayOn(known, 'delete') && !known.internal && ['Delete the topic', remove, 'bad'],
@@ -59,9 +65,18 @@ export async function topic(page, id, tab = 'records') {
       h('span', { class: 'muted' }, short(known.records), ` ${plural(known.records, 'record')} · `, size(known.bytes), known.remoteBytes > 0 && ` on the nodes · ${size(known.remoteBytes)} in the remote store`));
   }
 
-  async function load({ fresh = false } = {}) {
-    known = await api(`topics/${name(id)}`, { query: { fresh }, signal: page.signal });
-    look();
+  /** Searches and exports depend on the ends and the size in `known`, so older figures must never replace fresh ones. */
+  function load({ fresh = false } = {}) {
+    if (!fresh && lastFresh && performance.now() - lastFresh.sentMs < CACHE_MS) return lastFresh.done;
+    const request = ++requests;
+    const done = api(`topics/${name(id)}`, { query: { fresh }, signal: page.signal }).then((response) => {
+      if (request < lastApplied) return;
+      lastApplied = request;
+      known = response;
+      look();
+    });
+    if (fresh) lastFresh = { sentMs: performance.now(), done };
+    return done;
   }
 
   look();
@@ -102,7 +117,7 @@ export async function topic(page, id, tab = 'records') {
       submit: async () => {
         await api(`topics/${name(id)}/partitions`, { method: 'POST', body: { count: Number(input.value) } });
         toast(`${id} has ${input.value} partitions`);
-        await load();
+        await load({ fresh: true });
       },
     });
   }

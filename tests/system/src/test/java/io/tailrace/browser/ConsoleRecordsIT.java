@@ -251,6 +251,62 @@ final class ConsoleRecordsIT {
         assertThat(browser.later(SAVED_IN_PIECES)).isEqualTo(Collections.nCopies(count, (long) size));
     }
 
+    /** Holds the response to the page's next poll of a topic until {@code releasePoll()}. */
+    private static final String HOLD_POLL =
+            """
+            const send = window.fetch;
+            window.fetch = async (url, options) => {
+              if (!String(url).endsWith('/topics/overtaken')) return send(url, options);
+              window.fetch = send;
+              const response = await send(url, options);
+              const text = await response.text();
+              response.text = () => new Promise((resolve) => (window.releasePoll = () => resolve(text)));
+              return response;
+            };
+            """;
+
+    @Test
+    void aLateResponseDoesNotReplaceNewerFigures() {
+        node.topic("overtaken", 1);
+        open("/topics/overtaken");
+        browser.until("the empty topic", () -> browser.shows("0 records"));
+        browser.run(HOLD_POLL);
+        browser.until("a poll", () -> (Boolean) browser.run("return 'releasePoll' in window"));
+        try (KafkaProducer<byte[], byte[]> producer = node.producer()) {
+            var unused = producer.send(record("overtaken", "k", "v"));
+        }
+        browser.named("button", "Refresh").click();
+        browser.until("the record", () -> browser.shows("1 shown"));
+
+        Object facts = browser.later(
+                "releasePoll(); setTimeout(() => arguments[0](document.querySelector('.facts').textContent))");
+
+        assertThat(facts).asString().contains("1 record");
+    }
+
+    /** The node's cached figures may be older than the fresh ones, whichever response arrives first. */
+    @Test
+    void aListThatOpensDoesNotPollBesideItsFreshRequest() {
+        topic("opened", 1, "v");
+        open("/topics/opened/configuration");
+        browser.named("a", "Records");
+
+        Object queries = browser.later(
+                """
+                const send = window.fetch;
+                const queries = [];
+                window.fetch = (url, options) => {
+                  if (url.pathname?.endsWith('/topics/opened') && (url.search || queries.length > 0)) {
+                    if (queries.push(url.search) === 1) setTimeout(() => arguments[0]([...queries]));
+                  }
+                  return send(url, options);
+                };
+                location.hash = '#/topics/opened/records';
+                """);
+
+        assertThat(queries).isEqualTo(List.of("?fresh=true"));
+    }
+
     @Test
     void searchesTheFieldsThatTheBrowserDecodes() {
         byte[] protobuf = {0x08, (byte) 0x96, 0x01, 0x12, 3, 'D', 'H', 'L'};
