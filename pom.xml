@@ -79,6 +79,10 @@
     <!-- Fixed, so that two builds of one commit give the same bytes. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
+    <!-- Forked compilers start faster from an archive of their classes. Only the module protocol writes it, so that no two writers race. -->
+    <javac.archive>${maven.multiModuleProjectDirectory}/protocol/target/javac.jsa</javac.archive>
+    <javac.archive.mode>-XX:-AutoCreateSharedArchive</javac.archive.mode>
+
     <!-- Runtime. Chosen and tried together: docs/decisions/0002 -->
     <vertx.version>5.2.3</vertx.version>
     <vertx.hazelcast.version>5.2.3</vertx.hazelcast.version>
@@ -602,6 +606,10 @@
               <!-- javac starts with a heap of 8 MiB, and grows it by full collections. -->
               <arg>-J-Xms256m</arg>
               <arg>-J-XX:MetaspaceSize=128m</arg>
+              <!-- The JVM ignores an archive that is missing or from another JDK, but would log that among the compiler's messages. -->
+              <arg>-J-XX:SharedArchiveFile=${javac.archive}</arg>
+              <arg>-J${javac.archive.mode}</arg>
+              <arg>-J-Xlog:disable</arg>
             </compilerArgs>
           </configuration>
         </plugin>

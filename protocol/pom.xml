@@ -15,6 +15,8 @@
 
   <properties>
     <java.release>${library.java.release}</java.release>
+    <javac.archive>${project.build.directory}/javac.jsa</javac.archive>
+    <javac.archive.mode>-XX:+AutoCreateSharedArchive</javac.archive.mode>
   </properties>
 
   <dependencies>
