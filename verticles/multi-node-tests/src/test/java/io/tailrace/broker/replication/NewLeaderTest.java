@@ -117,6 +117,26 @@ class NewLeaderTest {
         assertThat(errorOf(node.send(key, 7, 5))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
+    /** A redirect carries the high watermark, which the successor may have passed. */
+    @Test
+    void aReplacedLeaderWithARenewedLeaseNamesNoPreferredReplica() {
+        PartitionKey key = electedWithAnUncommittedRecord();
+        await().untilAsserted(() -> {
+            fetchAtTheEnd(key);
+            assertThat(fetchPreferringFollower(key).preferredReplica()).isEqualTo(2);
+        });
+
+        replaceLeaderAtNextLeaseCheck();
+
+        assertThat(fetchPreferringFollower(key).error()).isNotEqualTo(Errors.NONE);
+    }
+
+    private Read.Result fetchPreferringFollower(PartitionKey key) {
+        List<Read.Part> parts = List.of(new Read.Part(key, 1, 1, -1, -1).preferring(2));
+        Read fetch = new Read(Isolation.READ_UNCOMMITTED, 0, new ReadGate(0), new ByteBudget(1), parts);
+        return TestNode.await(deps.bus().ask(node.shardOf(key), fetch)).results().getFirst();
+    }
+
     private PartitionKey ledWithOneRecord() {
         PartitionKey key = PartitionKey.of(controller.createTopic("lost", List.of(1, 2, 3), 1), 0);
         await().atMost(Duration.ofSeconds(60)).until(() -> errorOf(node.send(key, 10)) == Errors.NONE);
