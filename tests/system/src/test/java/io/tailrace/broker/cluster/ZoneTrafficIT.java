@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.gateway.Socket;
+import io.tailrace.broker.share.ShareClients;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.KafkaCluster;
 import java.io.IOException;
@@ -26,8 +27,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
@@ -36,7 +35,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
@@ -174,12 +172,7 @@ final class ZoneTrafficIT {
     /** Returns the part of the bytes that crosses racks, for a consumer group and a share group. */
     private List<Double> crossingShares(String product, String bootstrap, Admin admin) throws Exception {
         // By default, a share group skips the records before its first fetch, and Kafka does not report that fetch.
-        AlterConfigOp fromStart =
-                new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
-        admin.incrementalAlterConfigs(
-                        Map.of(new ConfigResource(ConfigResource.Type.GROUP, "sharers"), List.of(fromStart)))
-                .all()
-                .get(30, SECONDS);
+        ShareClients.configure(admin, "sharers", "share.auto.offset.reset", "earliest");
         for (int member = 0; member < 2 * RACKS.size(); member++) {
             String rack = RACKS.get(member / 2);
             consume(bootstrap, "consumers", rack, true);

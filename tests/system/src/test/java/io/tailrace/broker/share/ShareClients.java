@@ -53,12 +53,16 @@ public record ShareClients(BrokerFixture node) {
 
     public void configure(String group, String key, String value) throws Exception {
         try (Admin admin = node.admin()) {
-            admin.incrementalAlterConfigs(Map.of(
-                            new ConfigResource(ConfigResource.Type.GROUP, group),
-                            List.of(new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET))))
-                    .all()
-                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            configure(admin, group, key, value);
         }
+    }
+
+    public static void configure(Admin admin, String group, String key, String value) throws Exception {
+        admin.incrementalAlterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.GROUP, group),
+                        List.of(new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET))))
+                .all()
+                .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     public void produce(String topic, int from, int to) {

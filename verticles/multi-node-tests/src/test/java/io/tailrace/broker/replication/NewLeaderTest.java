@@ -134,7 +134,9 @@ class NewLeaderTest {
     private Read.Result fetchPreferringFollower(PartitionKey key) {
         List<Read.Part> parts = List.of(new Read.Part(key, 1, 1, -1, -1).preferring(2));
         Read fetch = new Read(Isolation.READ_UNCOMMITTED, 0, new ReadGate(0), new ByteBudget(1), parts);
-        return TestNode.await(deps.bus().ask(node.shardOf(key), fetch)).results().getFirst();
+        return TestNode.await(deps.bus().ask(node.shardOf(key), fetch))
+                .results()
+                .getFirst();
     }
 
     private PartitionKey ledWithOneRecord() {

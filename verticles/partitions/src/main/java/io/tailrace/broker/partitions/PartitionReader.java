@@ -82,7 +82,13 @@ final class PartitionReader {
     private ReadVerdict redirect(HostedPartition partition, Read.Part part, Read request, ReadVerdict verdict) {
         if (verdict instanceof ReadVerdict.Served) {
             int replica = part.preferredReplica();
-            return replica >= 0 && partition.coverage().mayRedirect(replica, part.fetchOffset(), lease.isHeld() && isAssured.test(partition.key()))
+            return replica >= 0
+                            && partition
+                                    .coverage()
+                                    .mayRedirect(
+                                            replica,
+                                            part.fetchOffset(),
+                                            lease.isHeld() && isAssured.test(partition.key()))
                     ? new ReadVerdict.Redirected(replica)
                     : verdict;
         }
