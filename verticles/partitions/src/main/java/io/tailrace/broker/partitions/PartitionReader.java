@@ -82,13 +82,12 @@ final class PartitionReader {
     private ReadVerdict redirect(HostedPartition partition, Read.Part part, Read request, ReadVerdict verdict) {
         if (verdict instanceof ReadVerdict.Served) {
             int replica = part.preferredReplica();
-            return replica >= 0
-                            && partition
-                                    .coverage()
-                                    .mayRedirect(
-                                            replica,
-                                            part.fetchOffset(),
-                                            lease.isHeld() && isAssured.test(partition.key()))
+            if (replica < 0) {
+                return verdict;
+            }
+            // A renewed lease does not cover a partition that has got another leader meanwhile.
+            boolean hasLease = lease.isHeld() && isAssured.test(partition.key());
+            return partition.coverage().mayRedirect(replica, part.fetchOffset(), hasLease)
                     ? new ReadVerdict.Redirected(replica)
                     : verdict;
         }
