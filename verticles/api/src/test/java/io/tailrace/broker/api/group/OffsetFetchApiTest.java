@@ -17,6 +17,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.DeleteTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.ControllerRequest.TopicRef;
+import io.tailrace.cluster.metadata.Lease;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Offsets of a topic that was deleted and recreated without the coordinator noticing, so that it still has the old offsets. */
+/** The coordinator still has old offsets, because it has not noticed that the topic was recreated, or that it was replaced. */
 final class OffsetFetchApiTest {
 
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
@@ -51,7 +52,7 @@ final class OffsetFetchApiTest {
     void offsetsOfATopicAreNoneInTheNextOfThatName() throws Exception {
         create(Topic.GROUP_METADATA_TOPIC_NAME);
         Uuid first = create("orders");
-        OffsetFetchApi api = api(new CommittedOffset(5, 0, "", 0, -1, first));
+        OffsetFetchApi api = api(new CommittedOffset(5, 0, "", 0, -1, first), () -> true);
         assertThat(offset(api)).isEqualTo(5);
         assertThat(fetch(api, null).groups().get(0).topics()).hasSize(1);
 
@@ -62,13 +63,25 @@ final class OffsetFetchApiTest {
         assertThat(fetch(api, null).groups().get(0).topics()).isEmpty();
     }
 
+    @Test
+    void aReplacedCoordinatorWithARenewedLeaseReturnsNoOffsets() throws Exception {
+        create(Topic.GROUP_METADATA_TOPIC_NAME);
+        long epoch = controller.image().brokers().get(ControllerAtHand.NODE).epoch();
+        OffsetFetchApi api = api(new CommittedOffset(5, 0, "", 0, -1, create("orders")), () -> {
+            controller.fence(ControllerAtHand.NODE, epoch, true);
+            return true;
+        });
+
+        assertThat(fetch(api, null).groups().get(0).errorCode()).isEqualTo(Errors.NOT_COORDINATOR.code());
+    }
+
     private Uuid create(String topic) {
         controller.ask(new CreateTopics(List.of(new NewTopic(topic, 1, 1, new TreeMap<>(), Map.of())), false));
         return controller.image().topic(topic).orElseThrow().id();
     }
 
     /** With a coordinator that has this offset, whatever happens to the topic. */
-    private OffsetFetchApi api(CommittedOffset committed) {
+    private OffsetFetchApi api(CommittedOffset committed, Lease lease) {
         Bus bus = new Bus(vertx, ControllerAtHand.NODE, 1);
         Replies replies = new Replies();
         bus.serveGroup(0, call -> {
@@ -79,7 +92,7 @@ final class OffsetFetchApiTest {
             replies.flush();
         });
         return new OffsetFetchApi(
-                new GroupCoordinators(bus, controller, ControllerAtHand.NODE, () -> true),
+                new GroupCoordinators(bus, controller, ControllerAtHand.NODE, lease),
                 controller,
                 Authorizer.allowAll());
     }
