@@ -5,6 +5,7 @@ import io.tailrace.broker.request.BrokerFeatures;
 import io.tailrace.broker.request.BrokerFeatures.Range;
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
 import io.tailrace.cluster.controller.Handovers;
+import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImportState;
@@ -69,6 +70,7 @@ public final class NodeFeatures {
         all.put(LeaderRacks.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(NodeHealth.FEATURE, new FeatureLevels((short) 0, NodeHealth.WHOLE_SESSIONS, (short) 0));
         all.put(Handovers.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        all.put(ReleaseLevel.FEATURE, new FeatureLevels((short) 0, ReleaseLevel.CURRENT, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));
         }

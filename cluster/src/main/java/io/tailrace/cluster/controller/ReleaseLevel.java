@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import io.tailrace.cluster.metadata.ClusterImage;
+
+/**
+ * The one feature that guards all new records and messages of a release. Each node reports the level of its own release.
+ * The cluster's level is never raised, so an upgrade needs no command, and a node may return with the previous release.
+ */
+public final class ReleaseLevel {
+
+    public static final String FEATURE = "release.level";
+
+    /** The first level that nodes report. */
+    public static final short V0_7 = 7;
+
+    public static final short CURRENT = V0_7;
+
+    private ReleaseLevel() {}
+
+    /** Returns true if every registered node is known to have this level. Only a registered node or the controller may ask. */
+    public static boolean isReachedByAll(short level, ClusterImage image) {
+        // The levels of a single node are not stored.
+        return image.brokers().size() < 2
+                || image.brokers().keySet().stream().allMatch(node -> isReachedBy(node, level, image));
+    }
+
+    /** Returns true if the last registered process of another node is known to have this level. */
+    public static boolean isReachedBy(int node, short level, ClusterImage image) {
+        return image.brokers().containsKey(node)
+                && StoredFeatures.of(node, image)
+                        .filter(levels -> levels.getOrDefault(FEATURE, (short) 0) >= level)
+                        .isPresent();
+    }
+}
