@@ -30,6 +30,7 @@
     <!-- For ClientMeters alone -->
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version><optional>true</optional></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-micrometer-metrics</artifactId><version>${vertx.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-support</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -10,12 +10,18 @@ jobs:
   check:
     name: ${{ matrix.name }}
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { name: seeds, script: .ci/weekly seeds, result: tests/system/target/simulation }
+          - { name: seeds-1, script: .ci/weekly seeds 1/3, result: tests/system/target/simulation }
+          - { name: seeds-2, script: .ci/weekly seeds 2/3, result: tests/system/target/simulation }
+          - { name: seeds-3, script: .ci/weekly seeds 3/3, result: tests/system/target/simulation }
+          - { name: full-1, script: .ci/weekly full 1/4, root: true, packages: kcat haproxy python3-venv }
+          - { name: full-2, script: .ci/weekly full 2/4, root: true, packages: kcat haproxy python3-venv }
+          - { name: full-3, script: .ci/weekly full 3/4, root: true, packages: kcat haproxy python3-venv }
+          - { name: full-4, script: .ci/weekly full 4/4, root: true, packages: kcat haproxy python3-venv }
           - { name: reproducible, script: .ci/weekly reproducible }
           - { name: sbom, script: .ci/weekly sbom, result: packaging/target/licences }
           - { name: coverage, script: .ci/coverage, result: target/coverage/html }
@@ -24,11 +30,14 @@ jobs:
           - { name: old-kafka, script: JAVA17_HOME=/usr/lib/jvm/java-17-openjdk-amd64 .ci/weekly old-kafka, packages: openjdk-17-jdk-headless }
           - { name: library, script: .ci/weekly library }
           - { name: samples, script: .ci/weekly samples, packages: openjdk-17-jdk-headless }
-          - { name: earlier, script: .ci/weekly earlier, packages: haproxy }
+          - { name: earlier, script: .ci/weekly earlier, root: true, packages: haproxy }
           - { name: faults, script: .ci/weekly faults, root: true }
-          - { name: planned, script: .ci/weekly planned, root: true, packages: kcat }
-          - { name: limits, script: .ci/weekly limits, root: true, result: tests/system/target/failsafe-reports }
-          - { name: costs, script: .ci/weekly costs, result: tests/system/target/failsafe-reports }
+          - { name: planned, script: .ci/weekly planned, root: true }
+          - { name: sick, script: .ci/weekly sick, root: true }
+          - { name: benchmarks, script: .ci/weekly benchmarks }
+          - { name: image, script: .ci/weekly image }
+          - { name: package, script: .ci/weekly package, root: true, packages: openjdk-21-jre-headless }
+          - { name: chart, script: .ci/weekly chart }
           - name: foreign-clients
             script: .ci/weekly foreign-clients
             root: true # Ubuntu denies other users the namespaces of OneAddressIT
@@ -45,12 +54,12 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
-      - if: matrix.name == 'foreign-clients'
+      - if: matrix.name == 'foreign-clients' || startsWith(matrix.name, 'full')
         uses: actions/setup-go@v5
         with:
           go-version-file: tests/system/src/test/resources/foreign-clients/go/go.mod
           cache: false
-      - if: matrix.name == 'earlier'
+      - if: matrix.name == 'earlier' || matrix.name == 'faults'
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -63,7 +72,8 @@ jobs:
           trap 'sudo chown -R "$USER" .' EXIT
           # Docker's firewall rules can drop the bridged packets between the namespaces of RootSite.
           sudo iptables -I FORWARD -s 198.18.0.0/16 -d 198.18.0.0/16 -j ACCEPT
-          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" ${{ matrix.script }}
+          sudo git config --global --add safe.directory '*'
+          sudo prlimit --nofile=65536 env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" ${{ matrix.script }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

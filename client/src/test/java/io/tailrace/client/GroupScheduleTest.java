@@ -11,6 +11,7 @@ import io.tailrace.client.internal.consume.PartitionCursor;
 import io.tailrace.client.internal.records.PackedRecords;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.records.RawRecords;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,8 +42,7 @@ class GroupScheduleTest {
 
     @Test
     void noScheduleStopsDeliveryOrDeliversAfterARevokeOrLosesAnAcknowledgement() {
-        long first = Long.getLong("tailrace.seed", 1);
-        for (long seed = first; seed < first + SEEDS; seed++) {
+        for (long seed : TestOptions.seeds(SEEDS).toArray()) {
             try {
                 Group group = new Group(new Random(seed));
                 for (int step = 0; step < STEPS; step++) {

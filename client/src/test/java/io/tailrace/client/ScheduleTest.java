@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.client.internal.consume.AckLedger;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.records.RawRecords;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -31,7 +32,7 @@ class ScheduleTest {
 
     @Test
     void eachLaneKeepsItsOrderAndNoneWaitsWithoutNeed() {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         Random random = new Random(seed);
         Schedule schedule = new Schedule(RawRecord::timestamp, Long.MAX_VALUE);
         List<RawRecord> waiting = new ArrayList<>();

@@ -3,6 +3,7 @@ package io.tailrace.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.TestOptions;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,12 +18,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ShardLogPropertyTest {
 
     private static final int STEPS = 250;
-    private static final int SEEDS =
-            Integer.getInteger("tailrace.seeds", Boolean.getBoolean("tailrace.test.all") ? 120 : 30);
+    private static final int SEEDS = Boolean.getBoolean("tailrace.test.all") ? 120 : 30;
 
     static LongStream seeds() {
-        Long only = Long.getLong("tailrace.seed");
-        return only != null ? LongStream.of(only) : LongStream.range(0, SEEDS);
+        return TestOptions.seeds(0, SEEDS);
     }
 
     @ParameterizedTest(name = "seed {0}")

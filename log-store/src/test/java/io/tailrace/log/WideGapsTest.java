@@ -9,6 +9,7 @@ import io.tailrace.log.compaction.CompactionTask;
 import io.tailrace.log.compaction.OffsetMap;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.producer.TransactionTerms;
+import io.tailrace.support.TestOptions;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -95,7 +96,7 @@ class WideGapsTest {
     }
 
     static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("tailrace.seeds", 50));
+        return TestOptions.seeds(0, 50);
     }
 
     @ParameterizedTest

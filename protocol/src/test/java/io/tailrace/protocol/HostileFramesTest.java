@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
+import io.tailrace.support.TestOptions;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ final class HostileFramesTest {
 
     @Test
     void randomBytesRaiseNothingButMalformedFrame() {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         Random random = new Random(seed);
         for (int i = 0; i < 50_000; i++) {
             byte[] frame = new byte[random.nextInt(300)];
@@ -34,7 +35,7 @@ final class HostileFramesTest {
 
     @Test
     void randomBodiesOfEveryApiRaiseNothingButMalformedFrame() {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         Random random = new Random(seed);
         for (ApiKeys api : ApiKeys.values()) {
             if (api.hasValidVersion()) {
@@ -61,7 +62,7 @@ final class HostileFramesTest {
 
     @Test
     void mutatedFramesOfRealClientsRaiseNothingButMalformedFrame() {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         Random random = new Random(seed);
         List<SampleFrames.Captured> all = SampleFrames.captured();
         for (int i = 0; i < 50_000; i++) {

@@ -13,6 +13,7 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
+import io.tailrace.support.TestOptions;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -32,12 +33,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * A pair of schemas that is reported compatible really reads the other's data. The libraries write and read the data, without our code.
  *
- * <p>{@code -Dtailrace.schema.pairs=10000} runs more pairs.
+ * <p>{@code -Dtailrace.seeds=10000} runs more pairs.
  */
 final class CompatiblePairsTest {
 
-    private static final int PAIRS =
-            Integer.getInteger("tailrace.schema.pairs", Boolean.getBoolean("tailrace.test.all") ? 300 : 50);
+    private static final int PAIRS = TestOptions.seedCount(Boolean.getBoolean("tailrace.test.all") ? 300 : 50);
     private static final int VALUES = 10;
     private static final int JSON_VALUES = 150;
 
@@ -49,7 +49,7 @@ final class CompatiblePairsTest {
     void compatibleSchemasReadTheData(SchemaType type) {
         int compatible = 0;
         int rejected = 0;
-        for (long seed = 0; compatible + rejected < PAIRS; seed++) {
+        for (long seed = TestOptions.seed(0); compatible + rejected < PAIRS; seed++) {
             String written = new RandomSchemas(seed, false).text(type);
             String read = new RandomSchemas(seed, true).text(type);
             if (read.equals(written)) {

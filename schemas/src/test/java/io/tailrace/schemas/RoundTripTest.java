@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.DescriptorValidationException;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -26,8 +27,8 @@ import org.junit.jupiter.api.Test;
 /** Decoding and encoding returns the same value. The libraries write the seeded values, and Avro's unions have branches that look alike. */
 final class RoundTripTest {
 
-    private static final int SEEDS =
-            Integer.getInteger("tailrace.schema.pairs", Boolean.getBoolean("tailrace.test.all") ? 300 : 50);
+    private static final int FIRST_SEED = TestOptions.seed(0);
+    private static final int SEEDS = TestOptions.seedCount(Boolean.getBoolean("tailrace.test.all") ? 300 : 50);
     private static final int VALUES = 10;
 
     private static byte[] throughJson(ParsedSchema schema, byte[] payload) {
@@ -36,7 +37,7 @@ final class RoundTripTest {
 
     @Test
     void avro() throws IOException {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             Random random = new Random(seed * 7919L);
             String text = seed % 4 == 0
                     ? new RandomSchemas(seed, false).text(SchemaType.AVRO)
@@ -122,7 +123,7 @@ final class RoundTripTest {
 
     @Test
     void protobuf() throws IOException, DescriptorValidationException {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             String text = seed == 0
                     ? ProtobufSchemaTest.EDITION_2023
                     : new RandomSchemas(seed, false).text(SchemaType.PROTOBUF);

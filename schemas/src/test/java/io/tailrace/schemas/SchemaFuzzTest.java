@@ -4,6 +4,7 @@ package io.tailrace.schemas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.tailrace.support.TestOptions;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.List;
@@ -13,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Damaged schemas, payloads and JSON give a result or one of the two exceptions. {@code -Dtailrace.schema.fuzz=100000} runs more rounds. */
+/** Damaged schemas, payloads and JSON give a result or one of the two exceptions. {@code -Dtailrace.seeds=100000} runs more rounds. */
 final class SchemaFuzzTest {
 
-    private static final int ROUNDS =
-            Integer.getInteger("tailrace.schema.fuzz", Boolean.getBoolean("tailrace.test.all") ? 1000 : 150);
+    private static final int FIRST_SEED = TestOptions.seed(0);
+    private static final int ROUNDS = TestOptions.seedCount(Boolean.getBoolean("tailrace.test.all") ? 1000 : 150);
 
     private static final String LOGICAL =
             """
@@ -37,7 +38,7 @@ final class SchemaFuzzTest {
     void damagedInputIsRejectedCleanly(SchemaType type) {
         int parsed = 0;
         int decoded = 0;
-        for (int seed = 0; seed < ROUNDS; seed++) {
+        for (int seed = FIRST_SEED; seed < FIRST_SEED + ROUNDS; seed++) {
             Random random = new Random(seed * 7919L);
             String original = original(type, seed);
             String text = damagedSchema(type, original, random);

@@ -12,6 +12,7 @@ import io.smallrye.mutiny.subscription.Cancellable;
 import io.tailrace.client.OpenTransaction;
 import io.tailrace.client.Processing;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.TestOptions;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Two members process records exactly once, among random outages, expired transactions, rebalances, hanging calls and frequent keys. The
- * seed decides the records and the faults, but not the timing of threads. {@code -Dtailrace.seed=N -Druns=M} tries others.
+ * seed decides the records and the faults, but not the timing of threads. {@code -Dtailrace.seed=N -Dtailrace.seeds=M} tries others.
  */
 @Tag("cluster")
 class ExactlyOnceSimulationTest extends ProcessingFixture {
@@ -52,8 +53,8 @@ class ExactlyOnceSimulationTest extends ProcessingFixture {
     private final Set<Integer> tried = ConcurrentHashMap.newKeySet();
 
     static IntStream seeds() {
-        int first = Integer.getInteger("tailrace.seed", 1);
-        return IntStream.range(first, first + Integer.getInteger("runs", 3));
+        int first = TestOptions.seed();
+        return IntStream.range(first, first + TestOptions.seedCount(3));
     }
 
     @ParameterizedTest

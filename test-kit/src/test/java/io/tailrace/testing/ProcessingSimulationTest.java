@@ -14,6 +14,7 @@ import io.tailrace.client.Processing;
 import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.TestOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A processing and a plain stream read a topic that is deleted and created again, through outages that outlast every
  * timeout, and with records at the size limit. Both finish, and skip no record of a topic that still exists. The seed
  * decides the kind of processing, the records and the faults, but not the timing of threads. {@code -Dtailrace.seed=N
- * -Druns=M} tries others.
+ * -Dtailrace.seeds=M} tries others.
  */
 @Tag("cluster")
 class ProcessingSimulationTest extends ProcessingFixture {
@@ -70,8 +71,8 @@ class ProcessingSimulationTest extends ProcessingFixture {
     private int written;
 
     static IntStream seeds() {
-        int first = Integer.getInteger("tailrace.seed", 1);
-        return IntStream.range(first, first + Integer.getInteger("runs", Kind.values().length));
+        int first = TestOptions.seed();
+        return IntStream.range(first, first + TestOptions.seedCount(Kind.values().length));
     }
 
     @ParameterizedTest

@@ -4,6 +4,7 @@ package io.tailrace.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.replication.CopiedPartitions.Fate;
+import io.tailrace.support.TestOptions;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -12,16 +13,15 @@ import org.junit.jupiter.api.Test;
 class CopySessionTest {
 
     private static final List<Integer> FOLLOWERS = List.of(2, 3);
-    private static final long SEEDS = Long.getLong("tailrace.seeds", 200);
+    private static final int SEEDS = 200;
     private static final int STEPS = 300;
 
     /** Whatever happens and gets lost: leaders and followers take the same actions at the same times as if every fetch named every partition. */
     @Test
     void copiesAsIfEveryFetchNamedEveryPartition() {
-        Long one = Long.getLong("tailrace.seed");
         long toldInSessions = 0;
         long toldInWholeLists = 0;
-        for (long seed = one == null ? 1 : one; seed <= (one == null ? SEEDS : one); seed++) {
+        for (long seed : TestOptions.seeds(SEEDS).toArray()) {
             Random random = new Random(seed);
             int partitions = 1 + random.nextInt(6);
             CopiedPartitions whole = new CopiedPartitions(false, partitions, FOLLOWERS);

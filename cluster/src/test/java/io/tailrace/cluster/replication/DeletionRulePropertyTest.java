@@ -9,6 +9,7 @@ import io.tailrace.cluster.metadata.RemoteSpan.ObjectRef;
 import io.tailrace.cluster.replication.DeletionRule.LocalCopy;
 import io.tailrace.log.LogConfig.RetentionConfig;
 import io.tailrace.log.retention.RetainedSegment;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,9 +26,8 @@ class DeletionRulePropertyTest {
 
     @Test
     void noDeletionTakesTheLastCopyOfARetainedRecord() {
-        long first = Long.getLong("tailrace.seed", 1);
         Set<String> deletions = new HashSet<>();
-        for (long seed = first; seed < first + 100; seed++) {
+        for (long seed : TestOptions.seeds(100).toArray()) {
             History history = new History(seed, deletions);
             for (int step = 0; step < 1_000; step++) {
                 history.step();

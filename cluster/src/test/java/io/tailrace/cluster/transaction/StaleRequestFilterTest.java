@@ -9,6 +9,7 @@ import io.tailrace.cluster.transaction.TransactionAnswer.Begun;
 import io.tailrace.cluster.transaction.TransactionAnswer.Done;
 import io.tailrace.cluster.transaction.TransactionAnswer.Ended;
 import io.tailrace.cluster.transaction.TransactionRequest.Protocol;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Clients whose transactions share an epoch, and whose requests may come late. */
 final class StaleRequestFilterTest {
 
-    private static final int TRIALS = Integer.getInteger("tailrace.late.trials", 1_000);
+    private static final int TRIALS = TestOptions.size(1_000, 10_000);
 
     private TransactionHarness harness = new TransactionHarness();
 

@@ -10,6 +10,7 @@ import io.tailrace.log.disk.Disk;
 import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -53,7 +54,7 @@ final class KeyIndexTest {
     }
 
     static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("tailrace.seeds", 12));
+        return TestOptions.seeds(0, 12);
     }
 
     @ParameterizedTest

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.registry.AvroOrders;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -19,12 +20,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Subjects and decoded records in the console. {@code -Dtailrace.orders=1000000} searches so many orders. */
+/** Subjects and decoded records in the console. {@code -Dtailrace.full=true} searches a million orders. */
 @Timeout(300)
 @Tag("browser")
 final class ConsoleSchemasIT {
 
-    private static final int ORDERS = Integer.getInteger("tailrace.orders", 2_000);
+    private static final int ORDERS = TestOptions.size(2_000, 1_000_000);
     private static final long LARGE = (1L << 62) + 1;
 
     private static final String SEARCH_BYTES =
@@ -204,7 +205,7 @@ final class ConsoleSchemasIT {
                 var unused = producer.send(new ProducerRecord<>("many", order(orderId, i, "customer " + i)));
             }
         }
-        for (int round = 0; round < Integer.getInteger("tailrace.searches", 1); round++) {
+        for (int round = 0; round < TestOptions.size(1, 3); round++) {
             open("/topics/many?filter=json.id:7");
             await("at the end");
             int bytes = browser.number(SEARCH_BYTES);

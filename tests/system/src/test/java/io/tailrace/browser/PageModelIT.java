@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.support.Command;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("browser")
 final class PageModelIT {
 
-    private static final int FIRST_SEED = Integer.getInteger("tailrace.seed", 1);
+    private static final int FIRST_SEED = TestOptions.seed();
     private static final List<String> SETTINGS = List.of(
             "http.authentication", "basic",
             "auto.create.topics.enable", "false",
@@ -40,7 +41,7 @@ final class PageModelIT {
                 ModelBackend backend = new ModelBackend(node, () -> {})) {
             addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
 
-            run(node.web(), backend, seeds(12), List.of(), () -> "");
+            run(node.web(), backend, TestOptions.seedCount(12), List.of(), () -> "");
         }
     }
 
@@ -53,14 +54,10 @@ final class PageModelIT {
                 addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
                 cluster.awaitLogin("shop:secret");
 
-                run(cluster.web(1), backend, seeds(3), cluster.gateways(), cluster::outputs);
+                run(cluster.web(1), backend, TestOptions.seedCount(3), cluster.gateways(), cluster::outputs);
             }
             assertThat(cluster.faults()).isGreaterThanOrEqualTo(2);
         }
-    }
-
-    private static int seeds(int byDefault) {
-        return Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? byDefault : 1);
     }
 
     private static void run(String node, ModelBackend backend, int seeds, List<String> gateways, Supplier<String> logs)

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,13 +37,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three nodes restart, together and in turn, while clients read a topic to its end again and again. Each read must be
- * complete or fail. {@code -Dtailrace.restarts=20} sets the number of restarts. kcat takes part if it is installed.
+ * complete or fail. {@code -Dtailrace.full=true} makes 20 restarts. kcat takes part if it is installed.
  */
 @Timeout(3_600)
 @Tag("browser")
 final class ReadsDuringRestartsIT {
 
-    private static final int RESTARTS = Integer.getInteger("tailrace.restarts", 2);
+    private static final int RESTARTS = TestOptions.size(2, 20);
     private static final int RECORDS_PER_ROUND = 30;
     private static final int FAILED = -1;
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);

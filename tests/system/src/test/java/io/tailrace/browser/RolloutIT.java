@@ -12,6 +12,7 @@ import io.tailrace.broker.chaos.EarlierRelease;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -46,11 +47,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("browser")
 final class RolloutIT {
 
-    private static final boolean IS_FULL = Boolean.getBoolean("tailrace.rollout.full");
+    private static final boolean IS_FULL = TestOptions.isFull();
     private static final int NODES = IS_FULL ? 4 : 3;
     private static final int PAGES = Integer.getInteger("tailrace.rollout.pages", IS_FULL ? 6_000 : 50);
     private static final int RATE = Integer.getInteger("tailrace.rollout.rate", IS_FULL ? 300 : 25);
-    private static final String EARLIER = System.getProperty("tailrace.rollout.earlier", "");
+    private static final String EARLIER = TestOptions.earlier();
     private static final String CLIENT = System.getProperty("tailrace.rollout.client", "");
     private static final int RESTARTS =
             Integer.getInteger("tailrace.restarts", IS_FULL ? 3 : EARLIER.isEmpty() ? 1 : 2);

@@ -3,6 +3,7 @@ package io.tailrace.client.internal.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -58,7 +59,7 @@ final class AckLedgerTest {
 
     @Test
     void commitsTheLongestRunWithoutAGapInWhateverOrderRecordsAreDone() {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         List<Long> offsets = new ArrayList<>();
         for (long offset = 10; offset < 2_000; offset += 1 + offset % 3) {
             offsets.add(offset);

@@ -4,6 +4,7 @@ package io.tailrace.client.internal.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.client.internal.records.RawRecords;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class FinishedOffsetsTest {
 
-    private final long seed = Long.getLong("tailrace.seed", 1);
+    private final long seed = TestOptions.seed();
     private final Random random = new Random(seed);
 
     private static AckLedger owner(long offset, String metadata) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.client.internal.net.RequestFrame;
 import io.tailrace.client.internal.produce.PartitionQueue.Batch;
 import io.tailrace.client.internal.produce.PartitionQueue.Identity;
+import io.tailrace.support.TestOptions;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 final class BatchEncoderTest {
 
-    private static final long SEED = Long.getLong("tailrace.seed", 1);
+    private static final long SEED = TestOptions.seed();
     private static final Identity PRODUCER = new Identity(7, (short) 3);
     private static final List<String> HEADER_KEYS = List.of("", "trace", "größe", "😀");
 

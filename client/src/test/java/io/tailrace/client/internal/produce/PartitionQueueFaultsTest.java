@@ -7,6 +7,7 @@ import io.tailrace.client.internal.produce.PartitionQueue.Batch;
 import io.tailrace.client.internal.produce.PartitionQueue.Failure;
 import io.tailrace.client.internal.produce.PartitionQueue.Identity;
 import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -33,8 +34,8 @@ import org.junit.jupiter.api.Test;
  */
 final class PartitionQueueFaultsTest {
 
-    private static final long FIRST_SEED = Long.getLong("tailrace.seed", 1);
-    private static final int SEEDS = Integer.getInteger("tailrace.seeds", 200);
+    private static final long FIRST_SEED = TestOptions.seed();
+    private static final int SEEDS = TestOptions.seedCount(200);
     private static final int RECORDS = 400;
     private static final int MAX_STEPS = 1_000_000;
     private static final long DELIVERY_TIMEOUT_MS = 1_000;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.helpers.test.AssertSubscriber;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -74,7 +75,7 @@ class FlatteningMultiTest {
     /** Whatever threads ask, answer and cancel, and whenever. */
     @Test
     void noScheduleOfDemandAndPortionsLosesDoublesOrSticks() throws Exception {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         ExecutorService answering = Executors.newSingleThreadExecutor();
         ExecutorService asking = Executors.newFixedThreadPool(2);
         try {

@@ -12,6 +12,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.AlterReassignments;
 import io.tailrace.cluster.metadata.ControllerRequest.FenceBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
+import io.tailrace.support.TestOptions;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** The cluster grows and shrinks, and the controller moves replicas. */
 class ReplicaMovesTest {
 
-    private static final int HISTORIES = Integer.getInteger("tailrace.histories", 30);
+    private static final int HISTORIES = TestOptions.seedCount(30);
 
     private final ScaledCluster cluster = new ScaledCluster();
 
@@ -396,7 +397,7 @@ class ReplicaMovesTest {
     /** Nodes join, leave, die and return in random order. Then nothing moves twice, and every partition has its replicas on nodes that stay. */
     @Test
     void everyHistoryEndsWithAllReplicasWhereTheyBelong() {
-        int first = Integer.getInteger("tailrace.seed", 0);
+        int first = TestOptions.seed(0);
         for (int seed = first; seed < first + HISTORIES; seed++) {
             new ScalingHistory(seed).run();
         }

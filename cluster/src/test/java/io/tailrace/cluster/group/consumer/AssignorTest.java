@@ -3,6 +3,7 @@ package io.tailrace.cluster.group.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.TestOptions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -122,7 +123,7 @@ class AssignorTest {
 
     @Test
     void assignsEachPartitionOnceToASubscriberWhateverTheGroup() {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         Random random = new Random(seed);
         for (int run = 0; run < 300; run++) {
             NavigableMap<Uuid, Integer> counts = new TreeMap<>();

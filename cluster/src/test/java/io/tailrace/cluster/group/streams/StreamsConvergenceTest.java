@@ -4,6 +4,7 @@ package io.tailrace.cluster.group.streams;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.group.consumer.ConsumerGroupSettings.Bounded;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
  */
 class StreamsConvergenceTest {
 
-    private static final int RUNS = 50;
+    private static final int RUNS = TestOptions.seedCount(50);
     private static final int STEPS = 40;
 
     private static final class World {
@@ -146,7 +147,7 @@ class StreamsConvergenceTest {
 
     @Test
     void convergesToACompleteExclusiveEvenAssignmentFromAnywhere() {
-        long base = Long.getLong("tailrace.seed", 1);
+        long base = TestOptions.seed();
         for (int run = 0; run < RUNS; run++) {
             long seed = base + run;
             World world = new World(seed);

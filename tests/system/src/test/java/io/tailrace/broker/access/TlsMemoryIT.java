@@ -16,6 +16,7 @@ import io.tailrace.broker.NodeJvm;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
@@ -44,12 +45,12 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** BoringSSL's memory is outside the heap and the buffers, where no limit would stop a leak. {@code -Dtailrace.tls.full=true} makes 100,000 handshakes. */
+/** BoringSSL's memory is outside the heap and the buffers, where no limit would stop a leak. {@code -Dtailrace.full=true} makes 100,000 handshakes. */
 @Tag("cluster")
 @EnabledOnOs(OS.LINUX)
 final class TlsMemoryIT {
     private static final String HOST = "127.0.0.1";
-    private static final int HANDSHAKES = Boolean.getBoolean("tailrace.tls.full") ? 100_000 : 2_000;
+    private static final int HANDSHAKES = TestOptions.size(2_000, 100_000);
     private static final int HANDSHAKES_PER_ROUND = 8;
     private static final int TIMEOUT_MS = (int) Eventually.TIMEOUT.toMillis();
 

@@ -12,6 +12,7 @@ import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.transaction.OneEpochProducer;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -40,13 +41,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes are backed up under transactions of both protocols, while their controller stops. {@code -Dtailrace.restores=100} restores more
+ * Three nodes are backed up under transactions of both protocols, while their controller stops. {@code -Dtailrace.full=true} restores more
  * points.
  */
 @Tag("cluster")
 final class BackupClusterIT {
 
-    private static final int RESTORES = Integer.getInteger("tailrace.restores", 2);
+    private static final int RESTORES = TestOptions.size(2, 100);
     private static final List<String> WRITERS = List.of("own-epochs", "one-epoch");
     private static final List<TopicPartition> LEDGER = IntStream.range(0, 3)
             .mapToObj(it -> new TopicPartition("ledger", it))

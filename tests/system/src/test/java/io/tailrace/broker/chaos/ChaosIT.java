@@ -3,6 +3,7 @@ package io.tailrace.broker.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.TestOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +21,7 @@ class ChaosIT {
 
     private static final List<Fault> FAULTS = Fault.parse(System.getProperty("tailrace.chaos.faults", "kill,pause"));
     private static final long SECONDS = Long.getLong("tailrace.chaos.seconds", 30);
-    private static final long SEED = Long.getLong("tailrace.seed", System.nanoTime() % 1_000_000);
+    private static final long SEED = TestOptions.seedOrRandom();
 
     @Test
     void nothingForbiddenHappens() throws Exception {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import io.tailrace.support.TestOptions;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -19,11 +20,11 @@ record EverythingOptions(long seed, long seconds, int times, String faults, Stri
     static EverythingOptions fromProperties() {
         boolean soak = Boolean.getBoolean("tailrace.chaos.soak");
         return new EverythingOptions(
-                Long.getLong("tailrace.seed", 1),
+                TestOptions.seed(),
                 Long.getLong("tailrace.chaos.seconds", soak ? 3_600 : 45),
                 Integer.getInteger("tailrace.chaos.times", 1),
                 System.getProperty("tailrace.chaos.faults", ""),
-                System.getProperty("tailrace.chaos.earlier", ""),
+                TestOptions.earlier(),
                 soak,
                 Integer.getInteger("tailrace.chaos.rate", DEFAULT_RATE));
     }

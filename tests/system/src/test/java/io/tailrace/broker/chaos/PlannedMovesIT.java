@@ -8,6 +8,7 @@ import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.StockClients;
 import io.tailrace.broker.command.TypedLine;
 import io.tailrace.support.Command;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -65,7 +66,7 @@ class PlannedMovesIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "tailrace.moves.full", matches = "true")
+    @EnabledIf(TestOptions.IS_FULL)
     void librdkafkaLosesAndRepeatsNoRecord() throws Exception {
         List<String> tailrace = NodeJvm.tailrace(NodeJvm.SMALL);
         try (RollingLoad load = begin(tailrace);
@@ -102,11 +103,11 @@ class PlannedMovesIT {
 
     /** A release before 0.6.0 has no handover, so only idempotent producers are safe beside it. */
     @Test
-    @EnabledIfSystemProperty(named = "tailrace.chaos.earlier", matches = ".+")
+    @EnabledIf(TestOptions.HAS_EARLIER)
     void anUpgradeAndADowngradeCostNoRecord() throws Exception {
         List<String> earlier = new ArrayList<>(List.of(Command.jdkTool("java")));
         earlier.addAll(NodeJvm.SMALL);
-        earlier.addAll(List.of("-jar", System.getProperty("tailrace.chaos.earlier")));
+        earlier.addAll(List.of("-jar", TestOptions.earlier()));
         try (RollingLoad load = begin(earlier)) {
             roll(NodeJvm.tailrace(NodeJvm.SMALL), load);
             roll(earlier, load);

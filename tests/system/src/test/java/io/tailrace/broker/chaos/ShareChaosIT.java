@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.StockClients;
+import io.tailrace.support.TestOptions;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ class ShareChaosIT {
     private static final int LOCK_S = 15;
     private static final List<Fault> FAULTS = Fault.parse(System.getProperty("tailrace.chaos.faults", "kill,pause"));
     private static final long SECONDS = Long.getLong("tailrace.chaos.seconds", 100);
-    private static final long SEED = Long.getLong("tailrace.seed", System.nanoTime() % 1_000_000);
+    private static final long SEED = TestOptions.seedOrRandom();
     private static final String[] SETTINGS = {
         "log.dir.min.free.bytes",
         "16777216",

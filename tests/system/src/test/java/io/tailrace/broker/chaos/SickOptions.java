@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import io.tailrace.support.TestOptions;
 import java.util.List;
 
 /**
@@ -31,7 +32,7 @@ record SickOptions(
                 Sickness.parse(faults == null ? "hung-disk,power-cut-all" : faults),
                 targets.equals("both") ? List.of(CONTROLLER, "other") : List.of(targets),
                 choice("clients", "short", "default").equals("default"),
-                System.getProperty("tailrace.chaos.earlier", ""),
+                TestOptions.earlier(),
                 choice("broker", "tailrace", "kafka").equals("kafka"),
                 Integer.getInteger("tailrace.chaos.idle", 0));
     }

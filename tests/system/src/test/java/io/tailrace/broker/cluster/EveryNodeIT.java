@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.transaction.LateEnds;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -105,7 +106,7 @@ class EveryNodeIT {
     @Test
     void noLateEndEndsTheNextTransactionWhileTheCoordinatorMoves() throws Exception {
         String id = "late-ends";
-        int trials = Integer.getInteger("tailrace.late.trials", 50);
+        int trials = TestOptions.size(50, 500);
         try (Admin admin = cluster.admin()) {
             get(admin.createTopics(List.of(new NewTopic(id, 1, (short) 3))).all());
             int port = Integer.parseInt(cluster.address(1).replaceAll(".*:", ""));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.cluster.metadata.LateSyncs;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +51,7 @@ class ReplicationIT {
 
     private static final String RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
     private static final long PAUSE_NANOS = 500_000;
-    private static final int KILLS = Integer.getInteger("tailrace.it.kills", 2);
+    private static final int KILLS = TestOptions.size(2, 10);
 
     @TempDir
     private static Path dir;

@@ -10,6 +10,7 @@ import io.tailrace.broker.gateway.Socket;
 import io.tailrace.broker.share.ShareClients;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.KafkaCluster;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -50,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(900)
 @Tag("cluster")
-@EnabledIfSystemProperty(named = "tailrace.zones.megabytes", matches = "\\d+")
+@EnabledIf(TestOptions.IS_FULL)
 final class ZoneTrafficIT {
 
     private static final String LAYOUT = "abc".repeat(Integer.getInteger("tailrace.zones.nodes.per.rack", 1));
@@ -64,7 +65,7 @@ final class ZoneTrafficIT {
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 12;
     private static final String VALUE = "x".repeat(1_000);
-    private static final int RECORDS = Integer.getInteger("tailrace.zones.megabytes", 0) * 1_000 / 3 * 3;
+    private static final int RECORDS = 30_000;
     private static final Duration POLL = Duration.ofMillis(5);
 
     @TempDir

@@ -7,6 +7,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.conversation.Recording.Recorded;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.KafkaCluster;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,15 +22,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Holds many conversations with Apache Kafka and with a node of ours: {@code mvn verify -Pkafka-peer -Dconversations=10000 -Dtailrace.seed=1}, or
- * {@code -Dseeds=17,42} for these alone.
+ * Holds many conversations with Apache Kafka and with a node of ours: {@code mvn verify -Pkafka-peer -Dtailrace.seeds=10000}, or
+ * {@code -Dtailrace.seed=17} for one alone.
  *
  * <p>The differences are written to {@code target/conversations.txt}, and all that Kafka answered to {@code target/kafka-answers.txt}, for {@link
  * RecordedConversationsIT}. A conversation with a difference that has no reason is in {@code target/conversations/} with the answers of both.
@@ -37,10 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kafka-peer")
 final class KafkaPeerIT {
 
-    private static final long FIRST_SEED = Long.getLong("tailrace.seed", 1);
-    private static final int COUNT = Integer.getInteger("conversations", 1_000);
+    private static final int COUNT = TestOptions.seedCount(1_000);
     private static final int ENOUGH_FOR_THE_RAREST = 10_000;
-    private static final String CHOSEN = System.getProperty("seeds", "");
 
     @TempDir
     Path dir;
@@ -80,7 +77,7 @@ final class KafkaPeerIT {
             }
         }
         assertThat(findings.unexplained()).as(findings.toString()).isEmpty();
-        if (CHOSEN.isEmpty()) {
+        if (COUNT > 1) {
             assertThat(findings.outdated(COUNT >= ENOUGH_FOR_THE_RAREST))
                     .as("differences that are none")
                     .isEmpty();
@@ -88,9 +85,7 @@ final class KafkaPeerIT {
     }
 
     private static List<Long> seeds() {
-        return CHOSEN.isEmpty()
-                ? LongStream.range(FIRST_SEED, FIRST_SEED + COUNT).boxed().toList()
-                : Stream.of(CHOSEN.split(",")).map(Long::valueOf).toList();
+        return TestOptions.seeds(COUNT).boxed().toList();
     }
 
     /** Conversations that both brokers were asked to hold. */

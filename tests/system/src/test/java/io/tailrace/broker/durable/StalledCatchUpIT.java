@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -18,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with a heap of 256 MB. {@code -Dtailrace.streams.full=true} gives the stream 100 MB. */
+/** A node with a heap of 256 MB. {@code -Dtailrace.full=true} gives the stream 100 MB. */
 @Tag("cluster")
 @Timeout(900)
 final class StalledCatchUpIT {
 
-    private static final int MEGABYTES = Boolean.getBoolean("tailrace.streams.full") ? 100 : 12;
+    private static final int MEGABYTES = TestOptions.size(12, 100);
     private static final int READERS = 100;
     private static final String MEGABYTE = "x".repeat(999_999) + "\n";
 

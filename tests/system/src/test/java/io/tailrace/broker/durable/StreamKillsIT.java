@@ -14,6 +14,7 @@ import io.tailrace.client.DurableStreams;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -46,13 +47,13 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills the leader of all streams again and again. The stock clients for JavaScript and Python each write a stream and
  * follow the other's. Fifteen pages on three nodes and five reactive clients race to increment one key.
  *
- * <p>{@code -Dtailrace.streams.kills=100} runs it at full size.
+ * <p>{@code -Dtailrace.full=true} runs it at full size.
  */
 @Tag("cluster")
 @Timeout(3600)
 final class StreamKillsIT {
 
-    private static final int KILLS = Integer.getInteger("tailrace.streams.kills", 3);
+    private static final int KILLS = TestOptions.size(3, 100);
     private static final int SERVICES = 5;
     private static final int WRITERS = 20;
     private static final String TOPIC = "streams";

@@ -11,6 +11,7 @@ import io.tailrace.browser.YjsSite;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpResponse.BodySubscribers;
@@ -36,13 +37,13 @@ import org.junit.jupiter.api.io.TempDir;
  * Restarts three nodes in turn, while the stock packages write AI answers, Yjs documents and a long stream. The
  * last two pass nginx with the configuration of the guide.
  *
- * <p>{@code -Dtailrace.streams.full=true} runs it at full size, and also writes a document in Chromium.
+ * <p>{@code -Dtailrace.full=true} runs it at full size, and also writes a document in Chromium.
  */
 @Tag("cluster")
 @Timeout(1800)
 final class StreamRestartsIT {
 
-    private static final boolean IS_FULL = Boolean.getBoolean("tailrace.streams.full");
+    private static final boolean IS_FULL = TestOptions.isFull();
     private static final int ANSWERS = IS_FULL ? 100 : 10;
     private static final int DOCUMENT_BYTES = IS_FULL ? 5_500_000 : 1_200_000;
     private static final int MESSAGES = IS_FULL ? 200_000 : 20_000;

@@ -11,6 +11,7 @@ import io.tailrace.broker.NodeJvm;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,13 +24,13 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Upgrades one node of three. It runs only if {@code -Dtailrace.streams.earlier} names the jar of an earlier release with streams. */
+/** Upgrades one node of three. It runs only if {@code -Dtailrace.earlier} names the jar of an earlier release with streams. */
 @Tag("cluster")
 @Timeout(900)
-@EnabledIfSystemProperty(named = "tailrace.streams.earlier", matches = ".+")
+@EnabledIf(TestOptions.HAS_EARLIER)
 final class StreamUpgradeIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -41,7 +42,7 @@ final class StreamUpgradeIT {
     void bothReleasesServeTheStreamsAndOffsetsOfBoth(@TempDir Path dir) throws Exception {
         List<String> earlier = new ArrayList<>(List.of(Command.jdkTool("java")));
         earlier.addAll(NodeJvm.SMALL);
-        earlier.addAll(List.of("-jar", System.getProperty("tailrace.streams.earlier")));
+        earlier.addAll(List.of("-jar", TestOptions.earlier()));
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 3);
                 Admin admin = cluster.admin()) {
             for (int node = 1; node <= 3; node++) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.Socket;
@@ -23,12 +24,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Creates closed streams on a node with a small heap. {@code -Dtailrace.streams=1000000} is the full size. */
+/** Creates closed streams on a node with a small heap. {@code -Dtailrace.full=true} is the full size. */
 @Timeout(3_000)
 @Tag("cluster")
 final class StreamsHeapIT {
 
-    private static final int STREAMS = Integer.getInteger("tailrace.streams", 4_000);
+    private static final int STREAMS = TestOptions.size(4_000, 1_000_000);
     private static final int WRITERS = 200;
 
     /** Covers the buffer and the cache of the key index, and the caches of streams while they fill. */

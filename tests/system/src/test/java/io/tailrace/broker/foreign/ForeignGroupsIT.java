@@ -2,6 +2,7 @@
 package io.tailrace.broker.foreign;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -15,8 +16,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(600)
 final class ForeignGroupsIT {
 
-    /** {@code -Dtailrace.members=50} makes a large run of it. */
-    private static final int MEMBERS = Integer.getInteger("tailrace.members", 10);
+    /** {@code -Dtailrace.full=true} makes a large run of it. */
+    private static final int MEMBERS = TestOptions.size(10, 50);
 
     @TempDir
     static Path dir;

@@ -9,6 +9,7 @@ import io.tailrace.broker.relay.BalancedCluster;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,13 +44,13 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The Java client, librdkafka and kafkajs each copy a topic in a group with transactions, by name and by port, behind HAProxy
  * with round robin. The cluster grows, shrinks, and loses relaying nodes. A client that ends with an error is started again,
- * as a service would be. It needs haproxy and unshare; {@code -Dtailrace.relay.kills=20} is the full size.
+ * as a service would be. It needs haproxy and unshare; {@code -Dtailrace.full=true} is the full size.
  */
 @Tag("foreign-clients")
 @Timeout(3600)
 final class OneAddressIT {
 
-    private static final int KILLS = Integer.getInteger("tailrace.relay.kills", 1);
+    private static final int KILLS = TestOptions.size(1, 20);
     private static final int PARTITIONS = 3;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.registry.AvroOrders;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonObject;
 import java.io.File;
 import java.nio.file.Files;
@@ -128,7 +129,7 @@ final class SchemaClientsIT {
     @Test
     void allReadTheWrittenMessageOfSeededProtobufFiles() throws Exception {
         ProtobufExchange exchange = new ProtobufExchange(node, dir, SchemaClientsIT::run);
-        exchange.compile(Integer.getInteger("tailrace.proto.files", 25));
+        exchange.compile(TestOptions.size(25, 500));
 
         exchange.registerText("text");
         exchange.write("gateway", "text");

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -187,9 +188,9 @@ final class GatewayChannelsIT {
 
     @Test
     void eachNodesIndexAgreesWithAConsumerAfterCompactionAbortsAndLeaderKills() throws Exception {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         Random random = new Random(seed);
-        for (int round = 0; round < Integer.getInteger("tailrace.rounds", 2); round++) {
+        for (int round = 0; round < TestOptions.size(2, 20); round++) {
             long committed = write(random);
             compare(random, "seed " + seed + ", round " + round);
             int leader = json(1, SHOP, "admin/topics/state", null)

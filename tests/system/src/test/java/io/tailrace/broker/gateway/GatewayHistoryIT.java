@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -211,7 +212,7 @@ final class GatewayHistoryIT {
 
     @Test
     void aSearchByKeyAgreesWithAConsumerAfterAbortsDeletionsAndRestarts() throws Exception {
-        Random random = new Random(Long.getLong("tailrace.seed", 1));
+        Random random = new Random(TestOptions.seed());
         broker.topic("seeded", 2);
         for (int round = 0; round < 3; round++) {
             try (KafkaProducer<String, String> producer =

@@ -10,6 +10,7 @@ import io.tailrace.broker.StockClients;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -36,19 +37,19 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Prints what subscribers of keys cost. Node 1 has all partitions, and further nodes are only gateways. It needs
- * {@code -Dtailrace.keys.full=true} and {@code ss}; {@code -Dtailrace.keys.earlier=JAR} measures that release instead.
+ * {@code -Dtailrace.full=true} and {@code ss}; {@code -Dtailrace.earlier=JAR} measures that release instead.
  */
 @Tag("cluster")
 @Timeout(900)
-@EnabledIfSystemProperty(named = "tailrace.keys.full", matches = "true")
+@EnabledIf(TestOptions.IS_FULL)
 final class KeyedCostsIT {
 
-    private static final String EARLIER = System.getProperty("tailrace.keys.earlier", "");
+    private static final String EARLIER = TestOptions.earlier();
     private static final int CLIENTS = 2_000;
     private static final int USERS = 20_000;
     private static final int PARTITIONS = 48;

@@ -9,6 +9,7 @@ import io.tailrace.broker.StockClients;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,14 +25,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes 1 and 2 have the partitions, and node 3 has none. With {@code -Dtailrace.keys.earlier=JAR}, node 2 runs that
+ * Nodes 1 and 2 have the partitions, and node 3 has none. With {@code -Dtailrace.earlier=JAR}, node 2 runs that
  * release.
  */
 @Tag("cluster")
 @Timeout(300)
 final class KeyedReadsIT {
 
-    private static final String EARLIER = System.getProperty("tailrace.keys.earlier", "");
+    private static final String EARLIER = TestOptions.earlier();
     private static final int PARTITIONS = 4;
     private static final int KEYS = 100;
     private static final int VALUE_BYTES = 1_000;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.bench.LiveHeap;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -16,13 +17,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Subscriptions fill gigabytes of a node's heap, and then pages come and go. The node must never be fenced. */
 @Tag("cluster")
 @Timeout(7_200)
-@EnabledIfSystemProperty(named = "tailrace.heap.seconds", matches = "\\d+")
+@EnabledIf(TestOptions.IS_FULL)
 final class LargeHeapIT {
 
     private static final long LIVE_MIB = Long.getLong("tailrace.heap.mib", 2_048);
@@ -57,7 +58,7 @@ final class LargeHeapIT {
                 System.out.printf("%d pages have connected: %s%n", pages, pauses.call());
 
                 pauses = log.watch();
-                long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("tailrace.heap.seconds"));
+                long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("tailrace.heap.seconds", 600));
                 for (pages = 0; System.nanoTime() - endNs < 0; pages += PAGES_PER_ROUND) {
                     Crowd.inParallel(PAGES_PER_ROUND, i -> {
                         crowd.closeOldestPage();

@@ -7,6 +7,7 @@ import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.file.Path;
@@ -25,11 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Large tables and many clients, on a node with the memory of the chart. {@code -Dtailrace.tables.full=true} runs ten times the size. */
+/** Large tables and many clients, on a node with the memory of the chart. {@code -Dtailrace.full=true} runs ten times the size. */
 @Timeout(600)
 @Tag("cluster")
 final class LargeTablesIT {
-    private static final int SCALE = Boolean.getBoolean("tailrace.tables.full") ? 10 : 1;
+    private static final int SCALE = TestOptions.size(1, 10);
 
     @TempDir
     static Path dir;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.NodeProcess;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -31,13 +32,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The subscribers of a key each lose their connections, miss messages, and resume at once, at a node with the default
- * heap. {@code -Dtailrace.clients=10000} is the full size.
+ * heap. {@code -Dtailrace.full=true} is the full size.
  */
 @Timeout(600)
 @Tag("cluster")
 final class MassResumeIT {
 
-    private static final int CLIENTS = Integer.getInteger("tailrace.clients", 300);
+    private static final int CLIENTS = TestOptions.size(300, 10_000);
     private static final int PARTITIONS = 6;
     private static final int MISSED = 3;
     private static final int RECORDS_PER_REQUEST = 100;

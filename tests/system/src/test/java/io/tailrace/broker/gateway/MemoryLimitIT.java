@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.support.Command;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The launcher starts a node in a memory limit of 1 GiB. Many pages subscribe, and then thousands stop reading. Needs root. */
 @Tag("cluster")
 @Timeout(900)
-@EnabledIfSystemProperty(named = "tailrace.limit", matches = ".+")
+@EnabledIf(TestOptions.IS_FULL)
 final class MemoryLimitIT {
 
     /** Loopback would otherwise buffer megabytes for each stalled page, so that the node would queue nothing. */
@@ -36,7 +37,7 @@ final class MemoryLimitIT {
     @ParameterizedTest
     @ValueSource(strings = {"plain", "plain-64", "tls", "tls-64"})
     void healthyClientsGetEveryRecord(String variant, @TempDir Path dir) throws Exception {
-        assumeTrue(variant.matches(System.getProperty("tailrace.limit")));
+        assumeTrue(variant.matches(System.getProperty("tailrace.limit", ".*")));
         try (Cgroup group = Cgroup.create("memory")) {
             Files.writeString(group.file("memory.max", "memory.limit_in_bytes"), Long.toString(1L << 30));
             System.out.print(Command.of(

@@ -9,6 +9,7 @@ import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
@@ -36,13 +37,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Look-ups and tables at a node without storage, whose received bytes the kernel counts. Needs {@code ss}.
- * {@code -Dtailrace.lookups.full=true} stores 2 GB instead of 20 MB.
+ * {@code -Dtailrace.full=true} stores 2 GB instead of 20 MB.
  */
 @Timeout(600)
 @Tag("cluster")
 @EnabledOnOs(OS.LINUX)
 final class ReplicaLookupsIT {
-    private static final int KEYS = Boolean.getBoolean("tailrace.lookups.full") ? 100_000 : 1_000;
+    private static final int KEYS = TestOptions.size(1_000, 100_000);
     private static final int VERSIONS = 20;
     private static final int GATEWAY = 3;
     private static final String PADDING = "x".repeat(1_000);

@@ -7,6 +7,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeProcess;
 import io.tailrace.broker.group.ConsumerFleet.Protocol;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,11 +27,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("cluster")
 class GroupsIT {
 
-    /** {@code -Dtailrace.members=50} makes a large run of it. */
-    private static final int MEMBERS = Integer.getInteger("tailrace.members", 10);
+    /** {@code -Dtailrace.full=true} makes a large run of it. */
+    private static final int MEMBERS = TestOptions.size(10, 50);
 
-    /** {@code -Dtailrace.kills=50} makes a long run of it. */
-    private static final int KILLS = Integer.getInteger("tailrace.kills", 2);
+    /** {@code -Dtailrace.full=true} makes a long run of it. */
+    private static final int KILLS = TestOptions.size(2, 50);
 
     /** Short enough to notice dead members soon, and long enough to keep live ones on a busy machine. */
     private static final int CLASSIC_SESSION_MS = 10_000;

@@ -8,6 +8,7 @@ import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.Cable;
 import io.tailrace.support.KafkaCluster;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,12 +35,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Switches from Apache Kafka to three nodes while producers and groups of Java and librdkafka, and Kafka Streams, run. They keep their address, and are not restarted. Prints the pauses: {@code
- * -Dtailrace.cutovers=20 -Dtailrace.quiet.ms=200}.
+ * -Dtailrace.full=true -Dtailrace.quiet.ms=200}.
  */
 @Tag("kafka-peer")
 @Timeout(1200)
 final class MirrorCutoverIT {
-    private static final int CUTOVERS = Integer.getInteger("tailrace.cutovers", 3);
+    private static final int CUTOVERS = TestOptions.size(3, 20);
     private static final String QUIET_MS = System.getProperty("tailrace.quiet.ms", "200");
     private static final String GUARANTEE = System.getProperty("tailrace.streams.guarantee", "at_least_once");
     private static final int PARTITIONS = 3;

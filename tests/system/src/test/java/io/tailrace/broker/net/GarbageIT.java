@@ -4,6 +4,7 @@ package io.tailrace.broker.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,14 +40,14 @@ import org.junit.jupiter.api.parallel.Isolated;
  * Many connections send garbage as fast as they can, while two stock clients work. The process keeps within its memory and runs on; the clients
  * lose no record and no connection.
  *
- * <p>After two seconds of garbage the process may grow by the memory of requests and by no more. {@code -Dtailrace.garbage.seconds=60} runs longer,
+ * <p>After two seconds of garbage the process may grow by the memory of requests and by no more. {@code -Dtailrace.full=true} runs longer,
  * {@code -Dtailrace.seed} repeats a run.
  */
 @Isolated("it measures a process while it takes all of the machine")
 @Tag("cluster")
 class GarbageIT {
 
-    private static final int SECONDS = Integer.getInteger("tailrace.garbage.seconds", 15);
+    private static final int SECONDS = TestOptions.size(15, 60);
 
     /** As many as there are cores to keep busy, several times over. */
     private static final int ATTACKERS = 16;
@@ -71,7 +72,7 @@ class GarbageIT {
     @TempDir
     Path dir;
 
-    private final long seed = Long.getLong("tailrace.seed", 1);
+    private final long seed = TestOptions.seed();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private NodeProcess node;
 

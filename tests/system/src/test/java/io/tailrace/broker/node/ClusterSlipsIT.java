@@ -10,6 +10,7 @@ import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.node.NodeSetup.Layout;
 import io.tailrace.broker.node.Slip.Copies;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,15 +36,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * No mistake on one or all of three nodes costs a record, a user or an offset. The rows that a node refuses always run. Of those
- * that start processes, {@code -Dtailrace.slips=PATTERN} chooses the ones to run, and {@code .*} all.
+ * that start processes, {@code -Dtailrace.slips=PATTERN} chooses the ones to run, and {@code -Dtailrace.full=true} all.
  */
 @Timeout(900)
 @Tag("cluster")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ClusterSlipsIT {
 
-    private static final String CHOSEN =
-            System.getProperty("tailrace.slips", "one: (all from last week|metadata log lost)");
+    private static final String CHOSEN = System.getProperty(
+            "tailrace.slips", TestOptions.isFull() ? ".*" : "one: (all from last week|metadata log lost)");
     private static final Layout LAYOUT = Layout.THREE_DISKS;
     private static final String LIST = "controller.quorum.bootstrap.servers";
     private static final String NO_SECRET = "cluster.listener is set, so cluster.secret";

@@ -8,6 +8,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeProcess;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,8 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 class KillIT {
 
-    /** {@code -Dtailrace.kills=50} makes a long run of it. */
-    private static final int KILLS = Integer.getInteger("tailrace.kills", 3);
+    /** {@code -Dtailrace.full=true} makes a long run of it. */
+    private static final int KILLS = TestOptions.size(3, 50);
 
     /** As many as the node gives to a topic that a producer creates. */
     private static final int PARTITIONS = 3;

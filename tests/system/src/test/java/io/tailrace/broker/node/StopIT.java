@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
 @Isolated("it listens to all that is logged and thrown in this JVM")
 class StopIT {
 
-    private static final int STOPS = Integer.getInteger("tailrace.stops", 4);
+    private static final int STOPS = TestOptions.size(4, 20);
 
     @TempDir
     Path dir;

@@ -10,6 +10,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.Golden;
+import io.tailrace.support.TestOptions;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -27,15 +28,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The promises of {@code process}, with real processes. {@code -Dtailrace.processing.full=true} selects the full sizes. */
+/** The promises of {@code process}, with real processes. {@code -Dtailrace.full=true} selects the full sizes. */
 @Tag("cluster")
 @Timeout(900)
 final class ProcessingFleetIT {
 
-    private static final boolean FULL = Boolean.getBoolean("tailrace.processing.full");
+    private static final boolean FULL = TestOptions.isFull();
 
     /** The class path of an earlier release's client, such as its {@code tailrace.jar}. */
-    private static final String EARLIER = System.getProperty("tailrace.processing.earlier", "");
+    private static final String EARLIER = TestOptions.earlier();
 
     private static final int KEYS = 1_000;
     private static final int PARTITIONS = 12;

@@ -16,6 +16,7 @@ import io.tailrace.client.Delivery;
 import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -63,7 +64,7 @@ class ReactiveCloseIT {
 
     @Test
     void closeEndsEveryOperationAndLosesNoAcknowledgement() {
-        long first = Long.getLong("tailrace.seed", 1);
+        long first = TestOptions.seed();
         for (long seed = first; seed < first + CLIENTS; seed++) {
             try {
                 new Service(new Random(seed)).run();

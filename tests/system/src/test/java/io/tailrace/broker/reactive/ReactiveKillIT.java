@@ -13,6 +13,7 @@ import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,8 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 class ReactiveKillIT {
 
-    /** {@code -Dtailrace.kills=20} makes a long run of it. */
-    private static final int KILLS = Integer.getInteger("tailrace.kills", 3);
+    /** {@code -Dtailrace.full=true} makes a long run of it. */
+    private static final int KILLS = TestOptions.size(3, 20);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(180);
     private static final int KEYS = 100;
@@ -85,7 +86,7 @@ class ReactiveKillIT {
 
     @Test
     void afterAnyKillNothingIsLostAndOnlyUncommittedWorkIsRepeated() throws Exception {
-        long seed = Long.getLong("tailrace.seed", System.nanoTime());
+        long seed = TestOptions.seedOrRandom();
         Random random = new Random(seed);
         port = FreePorts.one();
         Path data = Files.createDirectory(dir.resolve("data"));

@@ -18,6 +18,7 @@ import io.tailrace.client.reactor.SenderOptions;
 import io.tailrace.client.reactor.SenderRecord;
 import io.tailrace.client.reactor.SenderResult;
 import io.tailrace.client.reactor.TransactionManager;
+import io.tailrace.support.TestOptions;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
@@ -51,8 +52,8 @@ class ReactiveReactorIT {
     /** No longer than the transaction timeout, which must not be the reason that a transaction ends. */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    /** {@code -Dtailrace.streams=300} opens and closes more of them. */
-    private static final int STREAMS = Integer.getInteger("tailrace.streams", 20);
+    /** {@code -Dtailrace.full=true} opens and closes more of them. */
+    private static final int STREAMS = TestOptions.size(20, 300);
 
     @RegisterExtension
     private static final ReactiveFixture fixture = new ReactiveFixture();

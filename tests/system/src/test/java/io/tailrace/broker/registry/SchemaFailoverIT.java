@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonArray;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SchemaFailoverIT {
 
     private static final int CLIENTS = 21;
-    private static final int SCHEMAS = Integer.getInteger("tailrace.schemas", 6);
+    private static final int SCHEMAS = TestOptions.size(6, 100);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path dir;

@@ -10,6 +10,7 @@ import io.tailrace.broker.StockClients;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The nodes get {@code shared.listeners} one after another. With {@code -Dtailrace.chaos.earlier=JAR}, they run that release
+ * The nodes get {@code shared.listeners} one after another. With {@code -Dtailrace.earlier=JAR}, they run that release
  * until then.
  */
 @Tag("cluster")
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(900)
 final class SharedAddressUpgradeIT extends StockClients {
 
-    private static final String EARLIER = System.getProperty("tailrace.chaos.earlier", "");
+    private static final String EARLIER = TestOptions.earlier();
 
     private final int port = FreePorts.inARow(4);
     private ClusterProcesses cluster;

@@ -3,6 +3,7 @@ package io.tailrace.broker.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -45,9 +46,7 @@ class SimulationTest {
             return Stream.of(only.split(",")).map(Scenario::parse);
         }
         Mistake mistake = Mistake.valueOf(System.getProperty("tailrace.mistake", "NONE"));
-        Long first = Long.getLong("tailrace.seed");
-        return LongStream.iterate(first == null ? 1 : first, seed -> seed + 1)
-                .limit(Long.getLong("tailrace.seeds", first == null ? QUICK_SEEDS : 1))
+        return TestOptions.seeds(QUICK_SEEDS)
                 .mapToObj(Scenario::of)
                 .map(it -> new Scenario(it.kind(), it.seed(), it.durationMs(), mistake));
     }
@@ -84,7 +83,7 @@ class SimulationTest {
     @ParameterizedTest
     @EnumSource(names = {"LOST_MAJORITY", "LOST_REPLICAS"})
     void servesAllClientsAfterAJointFailure(Scenario.Kind kind) {
-        for (long seed = 1; seed <= Long.getLong("tailrace.seeds", 1); seed++) {
+        for (long seed : TestOptions.seeds(1).toArray()) {
             Report report = SIMULATOR.run(new Scenario(kind, seed, 15_000, Mistake.NONE), directory);
 
             assertThat(report.violations()).as(() -> describe(report)).isEmpty();
@@ -101,9 +100,8 @@ class SimulationTest {
     }
 
     static Stream<Scenario> hiccups() {
-        return LongStream.rangeClosed(1, Long.getLong("tailrace.seeds", 2))
-                .boxed()
-                .flatMap(seed -> Scenario.HICCUPS.stream().map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));
+        return TestOptions.seeds(2).boxed().flatMap(seed -> Scenario.HICCUPS.stream()
+                .map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));
     }
 
     @Tag("cluster")
@@ -116,9 +114,8 @@ class SimulationTest {
     }
 
     static Stream<Scenario> plannedMoves() {
-        return LongStream.rangeClosed(1, Long.getLong("tailrace.seeds", 2))
-                .boxed()
-                .flatMap(seed -> Scenario.PLANNED.stream().map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));
+        return TestOptions.seeds(2).boxed().flatMap(seed -> Scenario.PLANNED.stream()
+                .map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));
     }
 
     @Tag("cluster")

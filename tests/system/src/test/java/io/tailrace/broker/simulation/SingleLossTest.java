@@ -4,6 +4,7 @@ package io.tailrace.broker.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.simulation.platform.RewritingLoader;
+import io.tailrace.support.TestOptions;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,13 +19,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * No single removed or changed file or object loses a record that has another copy. A run tries a seeded sample of the
- * faults; {@code -Dtailrace.faults=1000} tries all, and {@code -Dtailrace.fault=N} one. TieredRepairIT adds the backup.
+ * faults; {@code -Dtailrace.full=true} tries all, and {@code -Dtailrace.fault=N} one. TieredRepairIT adds the backup.
  */
 @Tag("slow")
 final class SingleLossTest {
-    private static final long SEED = Long.getLong("tailrace.seed", 1);
-    private static final int MAX_FAULTS =
-            Integer.getInteger("tailrace.faults", Boolean.getBoolean("tailrace.test.all") ? 20 : 3);
+    private static final long SEED = TestOptions.seed();
+    private static final int MAX_FAULTS = TestOptions.size(Boolean.getBoolean("tailrace.test.all") ? 20 : 3, 1_000);
 
     @TempDir
     Path directory;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.log.TopicSettings;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,11 +27,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Counts the requests to a slow bucket. With {@code -Dtailrace.benchmark=true} the same tests run at full size with 50 ms
+ * Counts the requests to a slow bucket. With {@code -Dtailrace.full=true} the same tests run at full size with 50 ms
  * for each read, and print their times.
  */
 final class RemoteRequestsIT {
-    private static final boolean IS_BENCHMARK = Boolean.getBoolean("tailrace.benchmark");
+    private static final boolean IS_BENCHMARK = TestOptions.isFull();
     private static final long DELAY_MS = IS_BENCHMARK ? 50 : 200;
     private static final long FIRST_MS = 1_000_000;
 

@@ -18,6 +18,7 @@ import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.log.TopicSettings;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.URI;
@@ -40,8 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** One node with both tiering and the backup, each of which repairs the other. An object has three records as a rule. */
 final class TieredRepairIT {
     private static final TopicPartition EVENTS = new TopicPartition("events", 0);
-    private static final long SEED = Long.getLong("tailrace.seed", 1);
-    private static final int MAX_FAULTS = Integer.getInteger("tailrace.faults", 3);
+    private static final long SEED = TestOptions.seed();
+    private static final int MAX_FAULTS = TestOptions.size(3, 30);
 
     @TempDir
     private Path dir;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.StockClients;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -272,8 +273,7 @@ class TransactionsIT {
     @Tag("cluster")
     void aLateEndDoesNotEndTheNextTransactionThoughBothHaveTheSameEpoch() throws Exception {
         try (LateEnds producer = new LateEnds(broker.port(), broker.topic("late-ends", 1), "late-ends")) {
-            assertThat(producer.wrongEnds(Integer.getInteger("tailrace.late.trials", 100)))
-                    .isZero();
+            assertThat(producer.wrongEnds(TestOptions.size(100, 1_000))).isZero();
         }
     }
 

@@ -12,6 +12,7 @@ import io.tailrace.broker.backup.format.RestoredBatches;
 import io.tailrace.broker.store.StoreKey;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.LogConfig;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,8 +39,7 @@ import org.junit.jupiter.api.Test;
 final class BackupSimulationTest {
 
     private static final int DEFAULT_SEEDS = Boolean.getBoolean("tailrace.test.all") ? 100 : 15;
-    private static final int SEEDS =
-            Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? DEFAULT_SEEDS : 1);
+    private static final int SEEDS = TestOptions.seedCount(DEFAULT_SEEDS);
     private static final int STEPS = 60;
     private static final long MINUTE_MS = 60_000;
     private static final StoreKey KEY = new StoreKey(new byte[32]);
@@ -47,7 +47,7 @@ final class BackupSimulationTest {
 
     @Test
     void everyPointThatIsKeptIsRestoredExactlyAndNoObjectIsLeftOver() {
-        long first = Long.getLong("tailrace.seed", 0);
+        long first = TestOptions.seed(0);
         long points = 0;
         for (long seed = first; seed < first + SEEDS; seed++) {
             try {

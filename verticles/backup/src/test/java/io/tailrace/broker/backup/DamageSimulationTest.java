@@ -12,6 +12,7 @@ import io.tailrace.broker.backup.format.PointName;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.RestoredBatches;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,8 +38,7 @@ import org.junit.jupiter.api.Test;
 @Tag("cluster")
 final class DamageSimulationTest {
 
-    private static final int SEEDS =
-            Integer.getInteger("tailrace.seeds", System.getProperty("tailrace.seed") == null ? 100 : 1);
+    private static final int SEEDS = TestOptions.seedCount(100);
     private static final int STEPS = 60;
 
     private int verifiedRestores;
@@ -47,7 +47,7 @@ final class DamageSimulationTest {
 
     @Test
     void aVerifiedPointIsRestoredExactlyAndAnyOtherNamesItsMissingRanges() {
-        long first = Long.getLong("tailrace.seed", 0);
+        long first = TestOptions.seed(0);
         for (long seed = first; seed < first + SEEDS; seed++) {
             try {
                 new History(seed).play();

@@ -5,6 +5,7 @@ import static io.tailrace.broker.net.ListenerFixture.api;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -81,7 +82,7 @@ final class BulkTest {
 
     @Test
     void pipelinesFramesOfAllSizes() throws Exception {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         Random random = new Random(seed);
         RawClient client = broker.connect();
         List<byte[]> sent = new ArrayList<>();

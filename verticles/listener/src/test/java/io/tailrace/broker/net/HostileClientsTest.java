@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.protocol.FrameLimits;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.net.SocketException;
@@ -253,7 +254,7 @@ final class HostileClientsTest {
 
     @Test
     void servesOthersBesideFloodOfGarbage() throws IOException {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         Random random = new Random(seed);
         RawClient honest = broker.connect();
         for (int i = 0; i < 150; i++) {

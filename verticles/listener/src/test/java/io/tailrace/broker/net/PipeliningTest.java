@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.request.Responses;
 import io.tailrace.support.Eventually;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.ByteArrayOutputStream;
@@ -64,7 +65,7 @@ final class PipeliningTest {
 
     @Test
     void answersInOrderHoweverHandlersFinish() throws Exception {
-        long seed = Long.getLong("tailrace.seed", 1);
+        long seed = TestOptions.seed();
         RawClient client = broker.connect();
         for (int i = 0; i < 16; i++) {
             client.send(ApiKeys.HEARTBEAT, VERSION, i, heartbeat(i));

@@ -7,6 +7,7 @@ import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.StartPoint;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +41,7 @@ final class KeyedReadsModelTest {
     }
 
     static LongStream seeds() {
-        Long seed = Long.getLong("tailrace.seed");
-        return seed != null ? LongStream.of(seed) : LongStream.rangeClosed(1, Long.getLong("tailrace.seeds", 20));
+        return TestOptions.seeds(20);
     }
 
     @ParameterizedTest

@@ -3,6 +3,7 @@ package io.tailrace.gateway.presence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.support.TestOptions;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,8 +23,8 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 final class RoomsModelTest {
 
-    private static final int FIRST_SEED = Integer.getInteger("tailrace.seed", 1);
-    private static final int SEEDS = Integer.getInteger("tailrace.seeds", 30);
+    private static final int FIRST_SEED = TestOptions.seed();
+    private static final int SEEDS = TestOptions.seedCount(30);
     private static final int NODES = 4;
     private static final List<Room> ROOMS = IntStream.range(0, 6)
             .mapToObj(key -> new Room(Uuid.ONE_UUID, key == 0 ? null : ByteBuffer.allocate(key - 1)))

@@ -22,6 +22,7 @@ import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.gateway.wire.View;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,14 +44,15 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the rows of clients with a model of the log, which is compacted and deleted while they read. */
 final class TableModelTest {
-    private static final int SEEDS = Integer.getInteger("tailrace.table.seeds", 150);
+    private static final int FIRST_SEED = TestOptions.seed(0);
+    private static final int SEEDS = TestOptions.seedCount(150);
     private static final int PARTITIONS = 3;
     private static final String OPEN = "\"json\":{\"open\":true}";
 
     @Test
     void clientsEndWithTheRowsOfTheLog() {
         int resumes = 0;
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             World world = new World(seed);
             for (int step = 0; step < 300; step++) {
                 world.step();

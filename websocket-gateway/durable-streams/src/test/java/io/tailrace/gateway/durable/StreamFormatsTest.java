@@ -14,6 +14,7 @@ import io.tailrace.protocol.durable.StreamRequest;
 import io.tailrace.protocol.durable.StreamRequest.Producer;
 import io.tailrace.protocol.durable.StreamSettings;
 import io.tailrace.protocol.durable.StreamWire;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
@@ -42,7 +43,7 @@ final class StreamFormatsTest {
 
     private static final String OFFSET = "0000000000000001_0000000000000001";
 
-    private final Random random = new Random(Long.getLong("tailrace.seed", 1));
+    private final Random random = new Random(TestOptions.seed());
 
     private static List<String> split(String body) {
         return JsonMessages.split(body.getBytes(UTF_8)).stream()

@@ -10,6 +10,7 @@ import io.tailrace.protocol.durable.StreamReply.Status;
 import io.tailrace.protocol.durable.StreamRequest;
 import io.tailrace.protocol.durable.StreamRequest.Producer;
 import io.tailrace.protocol.durable.StreamSettings;
+import io.tailrace.support.TestOptions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -235,8 +236,7 @@ final class StreamMachineTest {
     /** Producers, readers and the writers of a counter continue through evictions, failed writes and elections. */
     @Test
     void everyWriteIsReadOnceAndNoIncrementIsLost() {
-        long first = Long.getLong("tailrace.seed", 1);
-        for (long seed = first; seed < first + Long.getLong("tailrace.seeds", 30); seed++) {
+        for (long seed : TestOptions.seeds(30).toArray()) {
             try {
                 new Scenario(new Random(seed)).run();
             } catch (AssertionError | RuntimeException e) {

@@ -4,6 +4,7 @@ package io.tailrace.broker.simulation.processing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.simulation.platform.RewritingLoader;
+import io.tailrace.support.TestOptions;
 import java.lang.reflect.Method;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -23,8 +24,8 @@ class ProcessingModelTest {
         Method run = new RewritingLoader(List.of(), List.of(ModelSocket.class))
                 .loadClass(ProcessingModel.class.getName())
                 .getMethod("run", long.class);
-        long first = Long.getLong("tailrace.seed", 1);
-        long seeds = Long.getLong("tailrace.seeds", System.getProperty("tailrace.seed") == null ? QUICK_SEEDS : 1);
+        long first = TestOptions.seed();
+        long seeds = TestOptions.seedCount(QUICK_SEEDS);
         StringBuilder failures = new StringBuilder();
         for (long seed = first; seed < first + seeds; seed++) {
             List<?> report = (List<?>) run.invoke(null, seed);

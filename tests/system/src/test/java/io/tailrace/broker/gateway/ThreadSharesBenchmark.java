@@ -24,7 +24,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -33,8 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("cluster")
 @Timeout(1_800)
-@EnabledIfSystemProperty(named = "tailrace.shares.seconds", matches = "\\d+")
-final class ThreadSharesIT {
+final class ThreadSharesBenchmark {
 
     private static final int CLIENTS = 32;
     private static final String VALUE = "x".repeat(200);
@@ -59,12 +57,12 @@ final class ThreadSharesIT {
             node.awaitHealthy();
             measure("groups", node, (topic, client, crowd) -> produceAndCommit(topic, client));
             measure("transactions", node, (topic, client, crowd) -> transact(topic, client));
-            measure("share-groups", node, ThreadSharesIT::share);
+            measure("share-groups", node, ThreadSharesBenchmark::share);
             measure("broadcast", node, (topic, client, crowd) -> echo(crowd, "sub", topic, "all"));
             measure("keys", node, (topic, client, crowd) -> echo(crowd, "sub", topic, "key" + client));
             measure("keys-at-peer", peer, (topic, client, crowd) -> echo(crowd, "sub", topic, "key" + client));
             measure("tables", node, (topic, client, crowd) -> echo(crowd, "table", topic, "key" + client));
-            measure("signals", node, ThreadSharesIT::signal);
+            measure("signals", node, ThreadSharesBenchmark::signal);
             measure("durable-streams", node, (topic, client, crowd) -> append(topic, client));
             measure("reconnects", node, (topic, client, crowd) -> step -> {
                 RawSocket page = crowd.open(Crowd.frame("sub", 1, topic, Crowd.filter("key" + client)));
@@ -155,7 +153,7 @@ final class ThreadSharesIT {
         try (Crowd crowd = new Crowd(gateway)) {
             Crowd.Task[] steps = new Crowd.Task[CLIENTS];
             Crowd.inParallel(CLIENTS, client -> steps[client] = workload.connect(name, client, crowd));
-            long durationNs = TimeUnit.SECONDS.toNanos(Long.getLong("tailrace.shares.seconds"));
+            long durationNs = TimeUnit.SECONDS.toNanos(Long.getLong("tailrace.shares.seconds", 20));
             repeat(steps, durationNs / 2);
             Map<String, Long> before = cpuNs();
             int count = repeat(steps, durationNs);
