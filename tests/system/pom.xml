@@ -75,6 +75,10 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
+            <!-- For the nodes in the tests' own JVM: EmbeddedLog -->
+            <io.netty.leakDetection.level>simple</io.netty.leakDetection.level>
+            <io.netty.leakDetection.samplingInterval>16</io.netty.leakDetection.samplingInterval>
+            <io.netty.customResourceLeakDetector>io.tailrace.broker.EmbeddedLog$LeakDetector</io.netty.customResourceLeakDetector>
             <tailrace.test.jar>${project.basedir}/../../verticles/target/tailrace.jar</tailrace.test.jar>
           </systemPropertyVariables>
         </configuration>

@@ -6,8 +6,8 @@ import static io.tailrace.support.Eventually.TIMEOUT;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadInfo;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,16 +20,62 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.slf4j.LoggerFactory;
 
-/** A node in this process on a free port, and stock Kafka clients for it. */
+/**
+ * A node in this process on a free port, and stock Kafka clients for it.
+ *
+ * <p>Closing fails on a fatal error, a broken invariant or an undeclared error, and on each leaked buffer that the
+ * garbage collector has found by then. A forced collection would pause the other tests.
+ */
 public final class BrokerFixture extends StockClients implements AutoCloseable {
 
-    private final Map<String, String> config;
+    private final BrokerConfig config;
+    private final NodeJudge judge = new NodeJudge();
+    private final StringBuilder printed = new StringBuilder();
+    private EmbeddedLog log;
     private Broker broker;
 
-    private BrokerFixture(Map<String, String> config) {
+    /** Starts a node with exactly this configuration. */
+    public BrokerFixture(BrokerConfig config) {
         this.config = config;
-        this.broker = await(Broker.start(BrokerConfig.of(config)));
+        startNode();
+    }
+
+    private void startNode() {
+        log = new EmbeddedLog();
+        try {
+            broker = await(log.asNode(() -> Broker.start(config)));
+        } catch (AssertionError e) {
+            log.finish();
+            throw e;
+        }
+        EmbeddedLog current = log;
+        // A node's process would log the same, and exit.
+        broker.broken()
+                .onSuccess(reason -> current.asNode(() -> {
+                    LoggerFactory.getLogger(BrokerFixture.class).error("stopping the node after a fatal error", reason);
+                    return null;
+                }));
+    }
+
+    private void stopNode() {
+        log.stopping();
+        try {
+            await(log.asNode(broker::stop));
+        } finally {
+            printed.append(log.finish());
+        }
+    }
+
+    /** Declares errors that the test causes, each by a part of its line or stack trace. */
+    public BrokerFixture expectError(String... texts) {
+        judge.expectError(texts);
+        return this;
+    }
+
+    public Broker broker() {
+        return broker;
     }
 
     /** Starts a node on {@code dir}; {@code settings} are pairs of key and value. */
@@ -43,7 +89,10 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
         for (int i = 0; i < settings.length; i += 2) {
             config.put(settings[i], settings[i + 1]);
         }
-        return new BrokerFixture(config);
+        if (config.containsKey("cluster.listener")) {
+            TimeoutProfile.settings().forEach(config::putIfAbsent);
+        }
+        return new BrokerFixture(BrokerConfig.of(config));
     }
 
     /** Like {@link #start}, but on ports that stay the same after a {@link #restart}. */
@@ -56,8 +105,8 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
 
     /** Stops the node, and starts it again on the same data. */
     public void restart() {
-        await(broker.stop());
-        broker = await(Broker.start(BrokerConfig.of(config)));
+        stopNode();
+        startNode();
     }
 
     public static <T> T await(io.vertx.core.Future<T> future) {
@@ -65,21 +114,10 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
             return future.toCompletionStage().toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             throw new AssertionError(
-                    "no result within " + TIMEOUT.toSeconds() + " s; the threads are:\n" + threadDump(), e);
+                    "no result within " + TIMEOUT.toSeconds() + " s; the threads are:\n" + NodeProbe.threadDump(), e);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
-    }
-
-    private static String threadDump() {
-        StringBuilder dump = new StringBuilder();
-        for (ThreadInfo thread : ManagementFactory.getThreadMXBean().dumpAllThreads(false, false)) {
-            dump.append(thread.toString().lines().findFirst().orElseThrow()).append('\n');
-            for (StackTraceElement frame : thread.getStackTrace()) {
-                dump.append("    ").append(frame).append('\n');
-            }
-        }
-        return dump.toString();
     }
 
     public int port() {
@@ -126,6 +164,17 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
 
     @Override
     public void close() {
-        await(broker.stop());
+        stopNode();
+        List<String> faults = judge.faultsIn(printed.toString());
+        if (!faults.isEmpty()) {
+            Path folder = judge.newFolder();
+            try {
+                Files.writeString(folder.resolve("node.log"), printed);
+                Files.writeString(folder.resolve("threads.txt"), NodeProbe.threadDump());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            NodeJudge.assertNone(faults.stream().map(it -> "the node has " + it).toList(), folder);
+        }
     }
 }

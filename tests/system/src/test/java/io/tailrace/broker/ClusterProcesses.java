@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -28,19 +27,21 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.awaitility.core.ThrowingRunnable;
 
-/** Runs the nodes of one cluster as processes that can be killed and restarted. Node ids begin at 1. */
+/**
+ * Runs the nodes of one cluster as processes that can be killed and restarted. Node ids begin at 1.
+ *
+ * <p>Closing fails on an unplanned exit, a broken invariant, a leaked buffer or an undeclared error.
+ */
 public final class ClusterProcesses implements AutoCloseable {
 
     private static final String SECRET = "the secret of a test cluster";
 
     /** Measurements can name a file with the JVM flags of real nodes, such as {@code bin/jvm/broker}. */
-    private static final List<String> FLAGS = Optional.ofNullable(System.getProperty("tailrace.chaos.jvm"))
-            .map(file -> List.of("@" + file))
-            .orElse(NodeJvm.SMALL);
+    private static final String MEASURED_FLAGS = System.getProperty("tailrace.chaos.jvm", "");
 
     private final Path dir;
     private final List<Place> places;
-    private final Map<Integer, Process> running = new HashMap<>();
+    private final List<WatchedProcess> processes;
 
     /**
      * Where a node lives.
@@ -69,6 +70,24 @@ public final class ClusterProcesses implements AutoCloseable {
     public ClusterProcesses(Path dir, List<Place> places) {
         this.dir = dir;
         this.places = List.copyOf(places);
+        this.processes = IntStream.rangeClosed(1, places.size())
+                .mapToObj(node -> new WatchedProcess(output(node)))
+                .toList();
+    }
+
+    /** Starts nodes on loopback with the same settings, and returns when all serve. */
+    public static ClusterProcesses serving(Path dir, int nodes, String... settings) throws IOException {
+        ClusterProcesses cluster = new ClusterProcesses(dir, nodes);
+        try {
+            for (int node = 1; node <= nodes; node++) {
+                cluster.start(node, settings);
+            }
+            return cluster;
+        } catch (IOException | RuntimeException | AssertionError e) {
+            try (cluster) {
+                throw e;
+            }
+        }
     }
 
     /** Returns places with free loopback ports, and with data in subdirectories of {@code dir}. */
@@ -81,13 +100,40 @@ public final class ClusterProcesses implements AutoCloseable {
         return places;
     }
 
-    /** Starts a node, and returns at once. {@code settings} are pairs of key and value. */
+    /**
+     * Starts a node. {@code settings} are pairs of key and value. The call that completes the cluster returns when all
+     * nodes serve. Earlier ones cannot wait, and a restart does not, so that a test can act during it.
+     */
     public void start(int node, String... settings) throws IOException {
-        start(node, NodeJvm.tailrace(FLAGS), settings);
+        start(node, tailrace(), settings);
+    }
+
+    private static List<String> tailrace() {
+        return MEASURED_FLAGS.isEmpty()
+                ? NodeJvm.tailrace(NodeJvm.SMALL)
+                : NodeJvm.measured(List.of("@" + MEASURED_FLAGS));
     }
 
     /** Starts a node with another command in place of {@code tailrace}, such as that of an earlier release. */
     public void start(int node, List<String> tailrace, String... settings) throws IOException {
+        boolean isFirstStart = !process(node).wasStarted();
+        launch(node, tailrace, settings);
+        if (isFirstStart && processes.stream().allMatch(WatchedProcess::isRunning)) {
+            awaitServing();
+        }
+    }
+
+    /** Waits until each running node is registered, and has opened all its ports. */
+    public void awaitServing() {
+        processes.stream().filter(WatchedProcess::isRunning).forEach(WatchedProcess::awaitServing);
+    }
+
+    /** Starts a node that need not come up, and returns at once. */
+    public void launch(int node, String... settings) throws IOException {
+        launch(node, tailrace(), settings);
+    }
+
+    public void launch(int node, List<String> tailrace, String... settings) throws IOException {
         Map<String, String> config = config(node);
         for (int i = 0; i < settings.length; i += 2) {
             config.put(settings[i], settings[i + 1]);
@@ -108,13 +154,32 @@ public final class ClusterProcesses implements AutoCloseable {
         List<String> command = new ArrayList<>(places.get(node - 1).prefix());
         command.addAll(program);
         Files.createDirectories(dir);
-        running.put(node, Command.of(command).startAppending(output(node)));
+        process(node).start(command, Map.of());
+    }
+
+    private WatchedProcess process(int node) {
+        return processes.get(node - 1);
+    }
+
+    /** Declares errors that the test causes at this node, each by a part of its line or stack trace. */
+    public void expectError(int node, String... texts) {
+        process(node).judge.expectError(texts);
+    }
+
+    /** Declares errors that the test may cause at any node. */
+    public void expectError(String... texts) {
+        processes.forEach(it -> it.judge.expectError(texts));
+    }
+
+    /** Waits until the node's process ends by itself, as the test has planned, and returns its exit code. */
+    public int awaitExit(int node) {
+        return process(node).awaitExit();
     }
 
     /** Returns the settings that every start of a node has, in a map that the caller may change. */
     public Map<String, String> config(int node) {
         Place place = places.get(node - 1);
-        Map<String, String> config = new HashMap<>();
+        Map<String, String> config = new HashMap<>(TimeoutProfile.settings());
         config.put("node.id", Integer.toString(node));
         config.put("listeners", "PLAINTEXT://" + place.kafka());
         config.put("http.port", "0");
@@ -139,64 +204,52 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Kills the node like {@code kill -9}. */
     public void kill(int node) {
-        Process process = running.remove(node);
-        if (process != null) {
-            process.destroyForcibly().onExit().orTimeout(30, TimeUnit.SECONDS).join();
-        }
+        process(node).kill();
     }
 
     /** Stops the node cleanly, like {@code kill}. */
     public void stop(int node) {
-        Process process = running.remove(node);
-        if (process != null) {
-            process.destroy();
-            process.onExit().orTimeout(90, TimeUnit.SECONDS).join();
-        }
+        process(node).stop().orTimeout(90, TimeUnit.SECONDS).join();
     }
 
     /** Stops these nodes cleanly at the same time. The future completes when their processes have ended. */
     public CompletableFuture<Void> stopTogether(int... nodes) {
-        return CompletableFuture.allOf(IntStream.of(nodes)
-                .mapToObj(running::remove)
-                .filter(Objects::nonNull)
-                .map(process -> {
-                    process.destroy();
-                    return process.onExit();
-                })
-                .toArray(CompletableFuture[]::new));
+        return CompletableFuture.allOf(
+                IntStream.of(nodes).mapToObj(node -> process(node).stop()).toArray(CompletableFuture[]::new));
     }
 
     /** Returns true if the node's process is alive, also while it is paused. */
     public boolean isRunning(int node) {
-        Process process = running.get(node);
-        return process != null && process.isAlive();
+        return process(node).isRunning();
     }
 
     /** Suspends the node with {@code SIGSTOP}. Needs the command {@code kill}. */
     public void pause(int node) throws IOException {
-        signal(node, "STOP");
+        if (!TimeoutProfile.isAlone()) {
+            throw new IllegalStateException("a test that pauses a node depends on timeouts, and needs @RunsAlone");
+        }
+        process(node).setPaused(true);
     }
 
     /** Resumes a paused node. */
     public void resume(int node) throws IOException {
-        signal(node, "CONT");
+        process(node).setPaused(false);
     }
 
     /** Makes each running node write a thread dump to its output. */
     public void dumpThreads() throws IOException {
         for (int node = 1; node <= places.size(); node++) {
-            signal(node, "QUIT");
+            process(node).signal("QUIT");
         }
     }
 
     /** Writes the heap of each running node to {@code heapN.hprof}, to investigate an anomaly. */
     public void dumpHeaps() throws IOException {
         for (int node = 1; node <= places.size(); node++) {
-            Process process = running.get(node);
-            if (process != null && process.isAlive()) {
+            if (isRunning(node)) {
                 Command.of(
                                 Command.jdkTool("jcmd"),
-                                Long.toString(process.pid()),
+                                Long.toString(pid(node)),
                                 "GC.heap_dump",
                                 dir.resolve("heap" + node + ".hprof")
                                         .toAbsolutePath()
@@ -211,27 +264,14 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Returns the process id of a running node. */
     public long pid(int node) {
-        return running.get(node).pid();
+        return process(node).process().pid();
     }
 
     /** The CPU time of the node's process; zero if it does not run, or the system does not report it. */
     public Duration cpu(int node) {
-        Process process = running.get(node);
-        return process == null
-                ? Duration.ZERO
-                : process.info().totalCpuDuration().orElse(Duration.ZERO);
-    }
-
-    private void signal(int node, String name) throws IOException {
-        Process process = running.get(node);
-        if (process != null && process.isAlive()) {
-            new ProcessBuilder("kill", "-" + name, Long.toString(process.pid()))
-                    .inheritIO()
-                    .start()
-                    .onExit()
-                    .orTimeout(30, TimeUnit.SECONDS)
-                    .join();
-        }
+        return isRunning(node)
+                ? process(node).process().info().totalCpuDuration().orElse(Duration.ZERO)
+                : Duration.ZERO;
     }
 
     public String address(int node) {
@@ -327,6 +367,15 @@ public final class ClusterProcesses implements AutoCloseable {
 
     @Override
     public void close() {
-        List.copyOf(running.keySet()).forEach(this::kill);
+        Path folder = process(1).judge.newFolder();
+        List<String> faults = new ArrayList<>();
+        try {
+            for (int node = 1; node <= size(); node++) {
+                faults.addAll(process(node).examine(folder, "node" + node));
+            }
+        } finally {
+            processes.forEach(WatchedProcess::kill);
+        }
+        NodeJudge.assertNone(faults, folder);
     }
 }

@@ -41,6 +41,11 @@ public final class NodeJvm {
             "-Djdk.reflect.useNativeAccessorOnly=true",
             "-Dio.netty.tryReflectionSetAccessible=true");
 
+    /** Turns on the leak detection, which Vert.x otherwise turns off. A node with this flag runs a {@link NodeProbe}. */
+    static final String PROBED = "-Dio.netty.leakDetection.level=simple";
+
+    private static final List<String> CHECKS = List.of("-ea:io.tailrace...", PROBED);
+
     private static final long TIMEOUT_S = 180;
 
     /** The JVM's flags for the archive, once it is known whether there is one; guarded by the class. */
@@ -48,9 +53,29 @@ public final class NodeJvm {
 
     private NodeJvm() {}
 
-    /** Returns the command that runs {@code tailrace} with these JVM flags. The caller appends the arguments. */
+    /** Returns the command that runs {@code tailrace} with these JVM flags, and with all checks. The caller appends the arguments. */
     public static List<String> tailrace(List<String> flags) {
-        List<String> command = command(flags, PACKAGED, MAIN);
+        return checked(flags, NodeProbe.class);
+    }
+
+    /** Like {@link #tailrace}, with a main class that calls {@link NodeProbe#main}. */
+    static List<String> checked(List<String> flags, Class<?> main) {
+        List<String> all = new ArrayList<>(CHECKS);
+        if (flags.equals(SMALL)) {
+            // Each tracked buffer keeps a stack trace on the heap, so tests with their own limits keep Netty's
+            // sampling.
+            all.add("-Dio.netty.leakDetection.samplingInterval=1");
+        }
+        all.addAll(flags);
+        return withNodeLog(program(all, main.getName()));
+    }
+
+    /** Like {@link #tailrace}, but without the assertions and leak detection that would distort a measurement. */
+    public static List<String> measured(List<String> flags) {
+        return withNodeLog(command(flags, PACKAGED, MAIN));
+    }
+
+    private static List<String> withNodeLog(List<String> command) {
         if (PACKAGED.isEmpty()) {
             command.add(1, "-Dlogback.configurationFile=logback.xml"); // the tests' configuration would take its place
         }

@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import static io.tailrace.support.Eventually.TIMEOUT;
-
-import io.tailrace.support.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -23,13 +19,11 @@ public final class NodeProcess implements AutoCloseable {
     private static final Map<String, String> MEMORY =
             Map.of("MALLOC_MMAP_THRESHOLD_", "8388608", "MALLOC_TRIM_THRESHOLD_", "33554432");
 
-    private final Process process;
-    private final Path output;
+    private final WatchedProcess process;
     private final int port;
 
-    private NodeProcess(Process process, Path output, int port) {
+    private NodeProcess(WatchedProcess process, int port) {
         this.process = process;
-        this.output = output;
         this.port = port;
     }
 
@@ -50,8 +44,8 @@ public final class NodeProcess implements AutoCloseable {
             throws IOException, InterruptedException {
         Files.createDirectories(dir);
         Path output = dir.resolve("output");
-        Process process = run(wrapper, output, jvm, 0, dir.resolve("data"), settings);
-        return new NodeProcess(process, output, awaitPort(process, output));
+        WatchedProcess process = run(wrapper, output, jvm, 0, dir.resolve("data"), settings);
+        return new NodeProcess(process, awaitPort(process));
     }
 
     /**
@@ -61,10 +55,10 @@ public final class NodeProcess implements AutoCloseable {
      */
     public static NodeProcess launch(Path data, int port, String... settings) throws IOException {
         Path output = data.resolveSibling("node.log");
-        return new NodeProcess(run(List.of(), output, NodeJvm.SMALL, port, data, settings), output, port);
+        return new NodeProcess(run(List.of(), output, NodeJvm.SMALL, port, data, settings), port);
     }
 
-    private static Process run(
+    private static WatchedProcess run(
             List<String> wrapper, Path output, List<String> jvm, int port, Path data, String... settings)
             throws IOException {
         List<String> command = NodeJvm.tailrace(jvm);
@@ -83,24 +77,33 @@ public final class NodeProcess implements AutoCloseable {
             command.add("-o");
             command.add(settings[i] + "=" + settings[i + 1]);
         }
-        return Command.of(command).env(MEMORY).start(output);
+        Files.deleteIfExists(output);
+        WatchedProcess process = new WatchedProcess(output);
+        process.start(command, MEMORY);
+        return process;
     }
 
-    private static int awaitPort(Process process, Path output) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        while (process.isAlive() && System.nanoTime() < deadline) {
-            Matcher line = ADDRESS.matcher(Files.readString(output));
-            if (line.find()) {
-                return Integer.parseInt(line.group(2));
-            }
-            TimeUnit.MILLISECONDS.sleep(50);
+    private static int awaitPort(WatchedProcess process) {
+        try {
+            process.awaitServing();
+        } catch (RuntimeException | AssertionError e) {
+            process.kill();
+            throw e;
         }
-        process.destroyForcibly();
-        throw new AssertionError("the node does not come up: " + Files.readString(output));
+        return Integer.parseInt(ADDRESS.matcher(process.log())
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(2));
+    }
+
+    /** Declares errors that the test causes, each by a part of its line or stack trace. */
+    public void expectError(String... texts) {
+        process.judge.expectError(texts);
     }
 
     public long pid() {
-        return process.pid();
+        return process.process().pid();
     }
 
     public int port() {
@@ -117,12 +120,12 @@ public final class NodeProcess implements AutoCloseable {
 
     /** All that was printed so far. */
     public String output() throws IOException {
-        return Files.readString(output);
+        return process.log();
     }
 
     /** All memory that the process occupies: heap, buffers, threads, code. Known on Linux; elsewhere it is -1. */
     public long residentBytes() throws IOException {
-        Path status = Path.of("/proc", Long.toString(process.pid()), "status");
+        Path status = Path.of("/proc", Long.toString(pid()), "status");
         if (!Files.exists(status)) {
             return -1;
         }
@@ -132,20 +135,28 @@ public final class NodeProcess implements AutoCloseable {
 
     /** Asks the node to stop, as {@code kill} does. */
     public void terminate() {
-        process.destroy();
+        process.stop();
     }
 
     /** Waits until the process is gone, and returns its exit code. */
     public int awaitExit() throws InterruptedException {
-        if (!process.waitFor(60, TimeUnit.SECONDS)) {
-            throw new AssertionError("the process does not stop");
-        }
-        return process.exitValue();
+        return process.awaitExit();
     }
 
     /** As {@code kill -9}: no shutdown hook runs, nothing is flushed. */
+    public void kill() {
+        process.kill();
+        close();
+    }
+
+    /** Kills the node. Fails on an unplanned exit, a broken invariant, a leaked buffer or an undeclared error. */
     @Override
     public void close() {
-        process.destroyForcibly().onExit().orTimeout(30, TimeUnit.SECONDS).join();
+        Path folder = process.judge.newFolder();
+        try {
+            NodeJudge.assertNone(process.examine(folder, "node"), folder);
+        } finally {
+            process.kill();
+        }
     }
 }

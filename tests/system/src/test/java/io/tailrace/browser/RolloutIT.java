@@ -176,10 +176,6 @@ final class RolloutIT {
             // The nodes and all pages share a few cores. The default would ask for 500 moves a second in a full run.
             settings.put("http.shutdown.move.ms", "80000");
         }
-        if (!IS_FULL && EARLIER.isEmpty()) {
-            // No timeout may expire on a busy machine.
-            settings.putAll(Map.of("broker.heartbeat.interval.ms", "20000", "broker.session.timeout.ms", "120000"));
-        }
         nodes.start(
                 node,
                 command,

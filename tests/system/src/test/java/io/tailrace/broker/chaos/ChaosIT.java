@@ -3,20 +3,20 @@ package io.tailrace.broker.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.TestOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Three processes, stock clients, faults: nothing that was acknowledged is lost, doubled or moved, and nothing is shown that was not written.
  * Short, with faults that need no rights; {@code bin/chaos} runs it for longer, and with the others.
  */
-@ResourceLock(RootSite.NETWORK)
 @Tag("cluster")
+@RunsAlone
 class ChaosIT {
 
     private static final List<Fault> FAULTS = Fault.parse(System.getProperty("tailrace.chaos.faults", "kill,pause"));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.ClusterProcesses.Place;
+import io.tailrace.broker.RunsAlone;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,14 +22,13 @@ import org.apache.kafka.common.Node;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Nodes that know one name, as that of a headless service: each has a network of its own and the same ports, and a file resolves the name, as
  * DNS would. Needs root.
  */
-@ResourceLock(RootSite.NETWORK)
 @Tag("cluster")
+@RunsAlone
 class DiscoveryIT {
 
     private static final String NAME = "nodes.tailrace.test";

@@ -3,6 +3,7 @@ package io.tailrace.broker.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.RunsAlone;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** One cluster with every feature on, under the faults that a seed chooses. {@code bin/chaos everything} runs it for longer. */
 @Tag("cluster")
+@RunsAlone
 class EverythingIT {
 
     @Test

@@ -6,6 +6,7 @@ import static io.tailrace.support.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.chaos.Operation.Mode;
 import io.tailrace.broker.chaos.Operation.Outcome;
 import io.tailrace.broker.chaos.Operation.Poll;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.Test;
  * read. The times are printed but not asserted, as they depend on the machine. The test asserts that nothing is lost.
  */
 @Tag("cluster")
+@RunsAlone
 class FailoverIT {
 
     private static final int TIMES = Integer.getInteger("tailrace.chaos.times", 2);

@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.chaos.Anomaly.Kind;
 import io.tailrace.support.Eventually;
 import java.io.IOException;
@@ -21,15 +22,14 @@ import org.apache.kafka.common.ElectionType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Inflicts each {@link Fault} until {@code tailrace status} names it through every node that clients reach. After the
  * repair, the status must be clean, and the events must tell the incident in order. {@code bin/chaos status}; needs root.
  */
 @EnabledIfSystemProperty(named = "tailrace.chaos.status", matches = "true")
-@ResourceLock(RootSite.NETWORK)
 @Tag("cluster")
+@RunsAlone
 class FaultStatusIT {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);

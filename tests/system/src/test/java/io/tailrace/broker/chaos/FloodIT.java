@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.ClusterProcesses.Place;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,11 +18,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** Twelve producers offer three nodes more than they can take. It runs alone, because it uses all cores. {@code bin/chaos flood} runs it for a given time. */
-@Isolated
 @Tag("cluster")
+@RunsAlone
 class FloodIT {
 
     private static final String TOPIC = "flood";

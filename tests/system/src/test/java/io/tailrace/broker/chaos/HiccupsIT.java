@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,15 +21,14 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Real disks stall together, and a real process pauses repeatedly. {@code bin/chaos hiccups} runs it. It needs root, and a
  * machine that adds no long pauses of its own.
  */
 @EnabledIfSystemProperty(named = "tailrace.chaos.hiccups", matches = "true")
-@ResourceLock(RootSite.NETWORK)
 @Tag("cluster")
+@RunsAlone
 class HiccupsIT {
 
     private static final String TOPIC = "plain";

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import io.tailrace.broker.command.TypedLine;
 import io.tailrace.support.Command;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("cluster")
 @Timeout(1800)
+@RunsAlone
 class PlannedMovesIT {
 
     private static final int ROUNDS = Integer.getInteger("tailrace.restarts", 5);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.net.RawClient;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Container platforms remove nodes without notice, and start them again with old or wrong volumes. */
 @Tag("cluster")
+@RunsAlone
 class RemovedNodesIT {
 
     private static final String[] SETTINGS = {
@@ -91,7 +93,7 @@ class RemovedNodesIT {
 
             assertThat(unregisterThroughItself(cluster, 2)).isEqualTo(Errors.NONE);
 
-            cluster.eventually(() -> assertThat(cluster.isRunning(2)).isFalse());
+            cluster.awaitExit(2);
             assertThat(cluster.printed(2)).anyMatch(it -> it.contains("Node 2 was taken out of the cluster"));
             assertThat(admin.describeMetadataQuorum().quorumInfo().get().observers())
                     .as(cluster.outputs())
@@ -122,7 +124,7 @@ class RemovedNodesIT {
 
             cluster.resume(4);
 
-            cluster.eventually(() -> assertThat(cluster.isRunning(4)).isFalse());
+            cluster.awaitExit(4);
             assertThat(cluster.printed(4)).anyMatch(it -> it.contains("Node 4 was taken out of the cluster"));
         }
     }

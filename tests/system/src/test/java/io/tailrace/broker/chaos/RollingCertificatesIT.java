@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.access.NodeIdentities;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledIfSystemProperty(named = "tailrace.chaos.certificates", matches = "true")
 @Tag("cluster")
+@RunsAlone
 class RollingCertificatesIT {
 
     private static final int NODES = 3;

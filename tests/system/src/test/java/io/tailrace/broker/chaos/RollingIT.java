@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.command.Bundle;
 import io.tailrace.broker.tools.KafkaTools;
 import io.tailrace.support.Golden;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Small in the build; {@code bin/chaos rolling --nodes 5 --partitions 2000} for more.
  */
 @Tag("cluster")
+@RunsAlone
 class RollingIT {
 
     private static final int NODES = Integer.getInteger("tailrace.chaos.nodes", 3);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
@@ -49,7 +50,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * A cluster grows from one node and shrinks to one again, under a stock producer and consumer that notice nothing.
@@ -58,8 +58,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * and are lost, and for small disks (as root). {@code --seconds 1800} watches the largest cluster for so long: nothing may move.
  * {@code --sarama true} also reads the lag of the consumer every second.
  */
-@ResourceLock(RootSite.NETWORK)
 @Tag("cluster")
+@RunsAlone
 class ScalingIT {
 
     private static final int NODES = Integer.getInteger("tailrace.chaos.nodes", 5);

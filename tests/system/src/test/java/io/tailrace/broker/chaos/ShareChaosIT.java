@@ -5,6 +5,7 @@ import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.TestOptions;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
  * lost, and each record that was rejected is among the dead letters once. In one of them records of a key come in order.
  */
 @Tag("share-groups")
+@RunsAlone
 class ShareChaosIT {
 
     private static final String TOPIC = "shared";

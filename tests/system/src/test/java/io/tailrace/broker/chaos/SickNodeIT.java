@@ -4,15 +4,15 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tailrace.broker.RunsAlone;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** One machine dies, hangs, slows down or is cut off. Needs root. {@code bin/chaos sick} runs all faults. */
-@ResourceLock(RootSite.NETWORK)
 @Tag("cluster")
+@RunsAlone
 class SickNodeIT {
 
     @Test

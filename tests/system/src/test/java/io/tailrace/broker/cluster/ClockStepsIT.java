@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.ClusterProcesses.Place;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(600)
 @EnabledOnOs(OS.LINUX)
+@RunsAlone
 final class ClockStepsIT {
 
     private static final int NODES = 3;

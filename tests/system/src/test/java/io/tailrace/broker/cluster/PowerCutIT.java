@@ -7,6 +7,7 @@ import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three processes are killed, and two return. At last, only one of them runs. */
 @Tag("cluster")
 @Timeout(600)
+@RunsAlone
 final class PowerCutIT {
     private static final List<TopicPartition> PARTITIONS = List.of(
             new TopicPartition("one", 0),

@@ -83,8 +83,6 @@ final class RemovedLogIT {
                 "the-secret-of-a-test-cluster",
                 "controller.quorum.bootstrap.servers",
                 String.join(",", addresses),
-                "broker.session.timeout.ms",
-                "60000",
                 "controlled.shutdown.enable",
                 "false");
     }

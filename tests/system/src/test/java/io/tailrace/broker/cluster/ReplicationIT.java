@@ -6,6 +6,7 @@ import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.support.TestOptions;
 import java.io.IOException;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes as three processes, for all tests; a topic on all of them for each; stock clients, and leaders that are killed. */
 @Tag("cluster")
+@RunsAlone
 class ReplicationIT {
 
     private static final String RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector";

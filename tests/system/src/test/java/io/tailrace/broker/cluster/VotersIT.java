@@ -8,6 +8,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.command.TypedLine;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the voters of the metadata log with real processes. */
 @Tag("cluster")
 @Timeout(600)
+@RunsAlone
 class VotersIT {
 
     private static final List<String> RACKS = List.of("a", "a", "b", "c", "b");

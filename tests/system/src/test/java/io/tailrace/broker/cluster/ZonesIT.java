@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.smallrye.mutiny.Multi;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.client.Consumer;
 import io.tailrace.client.KafkaProperties;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Four nodes in the racks a, b, c and c, with follower reads and rack-aware assignment. */
 @Timeout(300)
 @Tag("cluster")
+@RunsAlone
 final class ZonesIT {
 
     private static final int RECORD_BYTES = 10_000;

@@ -9,6 +9,7 @@ import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.DurableStreams;
 import io.tailrace.client.TailraceClient;
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("cluster")
 @Timeout(3600)
+@RunsAlone
 final class StreamKillsIT {
 
     private static final int KILLS = TestOptions.size(3, 100);

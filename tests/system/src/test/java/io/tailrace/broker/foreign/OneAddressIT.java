@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.relay.BalancedCluster;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("foreign-clients")
 @Timeout(3600)
+@RunsAlone
 final class OneAddressIT {
 
     private static final int KILLS = TestOptions.size(1, 20);

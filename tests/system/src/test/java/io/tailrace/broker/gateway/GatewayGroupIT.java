@@ -5,6 +5,7 @@ import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Broker;
+import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.support.Eventually;
 import io.vertx.core.json.JsonArray;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -47,26 +47,23 @@ final class GatewayGroupIT {
     @TempDir
     static Path dir;
 
-    private static Broker broker;
+    private static BrokerFixture broker;
     private static Admin admin;
     private static KafkaProducer<String, String> producer;
 
     @BeforeAll
     static void start() throws Exception {
-        broker = Broker.start(BrokerConfig.of(Map.of(
-                        "listeners",
-                        "PLAINTEXT://localhost:0",
-                        "http.port",
-                        "0",
-                        "group.consumer.heartbeat.interval.ms",
-                        "500",
-                        "group.consumer.min.heartbeat.interval.ms",
-                        "500",
-                        "log.dirs",
-                        dir.toString())))
-                .toCompletionStage()
-                .toCompletableFuture()
-                .get(60, TimeUnit.SECONDS);
+        broker = new BrokerFixture(BrokerConfig.of(Map.of(
+                "listeners",
+                "PLAINTEXT://localhost:0",
+                "http.port",
+                "0",
+                "group.consumer.heartbeat.interval.ms",
+                "500",
+                "group.consumer.min.heartbeat.interval.ms",
+                "500",
+                "log.dirs",
+                dir.toString())));
         admin = Admin.create(servers());
         producer = new KafkaProducer<>(servers(), new StringSerializer(), new StringSerializer());
     }
@@ -75,7 +72,7 @@ final class GatewayGroupIT {
     static void stop() throws Exception {
         producer.close();
         admin.close();
-        broker.stop().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+        broker.close();
     }
 
     @Test
@@ -238,7 +235,8 @@ final class GatewayGroupIT {
 
     private static Socket member(String topic, String group, int records) throws Exception {
         Socket socket = Socket.open(
-                HTTP, URI.create("ws://localhost:" + broker.ports().getOrDefault(Broker.HTTP, 0) + "/v1/socket"));
+                HTTP,
+                URI.create("ws://localhost:" + broker.broker().ports().getOrDefault(Broker.HTTP, 0) + "/v1/socket"));
         socket.send("{\"type\":\"hello\"}");
         socket.send("{\"type\":\"sub\",\"id\":1,\"topic\":\"" + topic + "\",\"group\":\"" + group
                 + "\",\"from\":\"earliest\",\"credit\":{\"records\":" + records + ",\"bytes\":10000000}}");
@@ -264,7 +262,8 @@ final class GatewayGroupIT {
     }
 
     private static Map<String, Object> servers() {
-        return Map.of("bootstrap.servers", "localhost:" + broker.ports().getOrDefault("PLAINTEXT", 0));
+        return Map.of(
+                "bootstrap.servers", "localhost:" + broker.broker().ports().getOrDefault("PLAINTEXT", 0));
     }
 
     private static void topic(String name) throws Exception {

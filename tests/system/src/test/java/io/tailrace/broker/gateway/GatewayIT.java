@@ -5,6 +5,7 @@ import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Broker;
+import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.support.Http;
 import io.vertx.core.json.JsonArray;
@@ -22,7 +23,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -46,20 +46,17 @@ final class GatewayIT {
     @TempDir
     static Path dir;
 
-    private static Broker broker;
+    private static BrokerFixture broker;
     private static Admin admin;
     private static KafkaProducer<String, String> producer;
 
     @BeforeAll
     static void start() throws Exception {
-        broker = Broker.start(BrokerConfig.of(Map.of(
-                        "listeners", "PLAINTEXT://localhost:0",
-                        "http.port", "0",
-                        "http.development.topic", "develop",
-                        "log.dirs", dir.toString())))
-                .toCompletionStage()
-                .toCompletableFuture()
-                .get(60, TimeUnit.SECONDS);
+        broker = new BrokerFixture(BrokerConfig.of(Map.of(
+                "listeners", "PLAINTEXT://localhost:0",
+                "http.port", "0",
+                "http.development.topic", "develop",
+                "log.dirs", dir.toString())));
         Map<String, Object> settings = Map.of("bootstrap.servers", "localhost:" + port("PLAINTEXT"));
         admin = Admin.create(settings);
         producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
@@ -87,7 +84,7 @@ final class GatewayIT {
     static void stop() throws Exception {
         producer.close();
         admin.close();
-        broker.stop().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+        broker.close();
     }
 
     @Test
@@ -442,7 +439,7 @@ final class GatewayIT {
     }
 
     private static int port(String listener) {
-        return broker.ports().getOrDefault(listener, 0);
+        return broker.broker().ports().getOrDefault(listener, 0);
     }
 
     private static URI address(String scheme, String path) {

@@ -53,9 +53,6 @@ record GatewayNode(ClusterProcesses cluster, int id, int port, boolean hasTls) {
         if (cluster.size() == 1) {
             all.addAll(
                     List.of("cluster.listener", "", "cluster.secret", "", "controller.quorum.bootstrap.servers", ""));
-        } else if (!Boolean.getBoolean("tailrace.idle")) {
-            // Nodes that share their cores with other tests really miss the default timeouts.
-            all.addAll(List.of("node.timeout.ms", "10000", "node.demotion.enable", "false"));
         }
         cluster.start(id, command, all.toArray(String[]::new));
         return new GatewayNode(cluster, id, port, keyStore != null);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.bench.LiveHeap;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(900)
 @EnabledIf(TestOptions.IS_FULL)
+@RunsAlone
 final class KeyedCostsIT {
 
     private static final String EARLIER = TestOptions.earlier();

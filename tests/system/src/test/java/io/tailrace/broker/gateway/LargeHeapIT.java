@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.bench.LiveHeap;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(7_200)
 @EnabledIf(TestOptions.IS_FULL)
+@RunsAlone
 final class LargeHeapIT {
 
     private static final long LIVE_MIB = Long.getLong("tailrace.heap.mib", 2_048);

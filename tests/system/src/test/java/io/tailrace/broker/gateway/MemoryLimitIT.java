@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.support.Command;
 import io.tailrace.support.TestOptions;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("cluster")
 @Timeout(900)
 @EnabledIf(TestOptions.IS_FULL)
+@RunsAlone
 final class MemoryLimitIT {
 
     /** Loopback would otherwise buffer megabytes for each stalled page, so that the node would queue nothing. */

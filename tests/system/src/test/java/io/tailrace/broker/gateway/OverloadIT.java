@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.access.Certificates;
-import io.tailrace.broker.chaos.RootSite;
 import io.tailrace.protocol.DebugPart;
 import io.tailrace.support.Command;
 import io.vertx.core.json.JsonObject;
@@ -42,8 +42,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceAccessMode;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,7 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("cluster")
 @Timeout(300)
 @EnabledOnOs(OS.LINUX)
-@ResourceLock(value = RootSite.NETWORK, mode = ResourceAccessMode.READ)
+@RunsAlone
 final class OverloadIT {
 
     private static final List<String> JVM = List.of(

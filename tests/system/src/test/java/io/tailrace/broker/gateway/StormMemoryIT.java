@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.bench.LiveHeap;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(1_800)
 @EnabledIf(TestOptions.IS_FULL)
+@RunsAlone
 final class StormMemoryIT {
 
     private static final int STORMS = 10;

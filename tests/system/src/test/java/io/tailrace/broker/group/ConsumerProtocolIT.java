@@ -4,7 +4,7 @@ package io.tailrace.broker.group;
 import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.Broker;
+import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.StockClients;
 import io.tailrace.broker.config.BrokerConfig;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ final class ConsumerProtocolIT {
     Path dir;
 
     private final List<KafkaConsumer<String, String>> consumers = new ArrayList<>();
-    private Broker broker;
+    private BrokerFixture broker;
     private String address;
     private Admin admin;
 
@@ -59,11 +59,8 @@ final class ConsumerProtocolIT {
         config.put("offsets.topic.num.partitions", "2");
         config.put("group.consumer.heartbeat.interval.ms", "200");
         config.put("group.consumer.min.heartbeat.interval.ms", "200");
-        broker = Broker.start(BrokerConfig.of(config))
-                .toCompletionStage()
-                .toCompletableFuture()
-                .get();
-        address = "127.0.0.1:" + broker.ports().getOrDefault("PLAINTEXT", 0);
+        broker = new BrokerFixture(BrokerConfig.of(config));
+        address = "127.0.0.1:" + broker.broker().ports().getOrDefault("PLAINTEXT", 0);
         admin = Admin.create(Map.of("bootstrap.servers", address));
     }
 
@@ -71,7 +68,7 @@ final class ConsumerProtocolIT {
     void stop() throws Exception {
         consumers.forEach(KafkaConsumer::close);
         admin.close();
-        broker.stop().toCompletionStage().toCompletableFuture().get();
+        broker.close();
     }
 
     private KafkaConsumer<String, String> consumer(Map<String, Object> more) {

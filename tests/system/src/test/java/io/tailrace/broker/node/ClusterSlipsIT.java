@@ -227,8 +227,8 @@ final class ClusterSlipsIT {
                 if (twin == 2) {
                     NodeSetup.copy(copies.get(2).lastWeek(), site.dir(""));
                 }
-                twins.start(twin, site.settings());
-                twins.eventually(() -> assertThat(twins.isRunning(twin)).isFalse());
+                twins.launch(twin, site.settings());
+                twins.awaitExit(twin);
                 assertThat(twins.printed(twin))
                         .anyMatch(it ->
                                 it.contains("another process runs as node 3 at 127.0.0.1:" + cluster.clusterPort(3)));

@@ -189,7 +189,6 @@ final class SharedAddressIT {
                 "http.port " + HTTP_PORT,
                 "cluster.listener 127.0.0.1:" + (CLUSTER_PORT + 3 * (id - 1)),
                 "cluster.secret the-secret-of-a-test-cluster",
-                "broker.session.timeout.ms 60000",
                 "controller.quorum.bootstrap.servers 127.0.0.1:" + CLUSTER_PORT + ",127.0.0.1:" + (CLUSTER_PORT + 3)
                         + ",127.0.0.1:" + (CLUSTER_PORT + 6));
         return BrokerFixture.start(
