@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @Tag("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@RunsAlone
 final class ConsoleAudienceIT {
 
     private static final List<Integer> PORTS = List.of(FreePorts.one(), FreePorts.one(), FreePorts.one());

@@ -5,6 +5,7 @@ import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.TestOptions;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(3_600)
 @Tag("browser")
+@RunsAlone
 final class ReadsDuringRestartsIT {
 
     private static final int RESTARTS = TestOptions.size(2, 20);

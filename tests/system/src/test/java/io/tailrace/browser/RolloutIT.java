@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import io.tailrace.broker.chaos.EarlierRelease;
 import io.tailrace.support.Command;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(3_600)
 @Tag("browser")
+@RunsAlone
 final class RolloutIT {
 
     private static final boolean IS_FULL = TestOptions.isFull();

@@ -31,14 +31,11 @@ import java.util.concurrent.TimeUnit;
  * times a second. Writes to the page cache stay fast, and each sync takes 200 ms.
  *
  * <p>A separate process removes everything when its input closes, so a killed test leaves no frozen file system either.
+ *
+ * <p>Its test must run alone. A JVM has one such network, and another test's mount namespace would keep a disk's file
+ * system shut down after a power cut.
  */
 public final class RootSite implements Site {
-
-    /**
-     * A JVM has one network: tests that may make one take turns. A test that creates a mount namespace needs this lock
-     * too, because its copy of a disk's mount would keep that file system shut down after a power cut.
-     */
-    public static final String NETWORK = "network of name spaces";
 
     private static final String NOBODY = "02:00:00:00:00:01";
     private static final int KAFKA_PORT = 9092;

@@ -4,6 +4,7 @@ package io.tailrace.broker.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes as three processes, and a stock admin client. */
 @Tag("cluster")
+@RunsAlone
 class ClusterIT {
 
     @TempDir

@@ -134,15 +134,15 @@ final class PortsIT {
             throws Exception {
         Map<String, String> settings = settings(defaults, protection, dir);
         BrokerConfig config = load(defaults, variables, settings);
-        Broker node = BrokerFixture.await(Broker.start(config));
-        try {
-            String web = "http://127.0.0.1:" + node.ports().get(Broker.HTTP);
+        try (BrokerFixture node = new BrokerFixture(config)) {
+            String web = "http://127.0.0.1:" + node.broker().ports().get(Broker.HTTP);
             String registry = "http://127.0.0.1:" + config.http().registry().port();
             checkProbes(web, protection.http);
             checkReadWriteAndAdminister(web, registry, protection.http);
             checkWebSockets(web.replace("http:", "ws:"), protection.http);
             if (protection.http == Result.ASKED_TO_LOG_IN) {
-                PollingClient page = new PollingClient(List.of(node.ports().get(Broker.HTTP)));
+                PollingClient page =
+                        new PollingClient(List.of(node.broker().ports().get(Broker.HTTP)));
                 page.send("{'type':'hello'}");
                 assertThat(page.next("close").getInteger("close")).isEqualTo(4401);
             }
@@ -152,14 +152,12 @@ final class PortsIT {
                 checkRefused(web, ofRegistry, protection.http);
                 checkRefused(registry, ofRegistry, protection.http);
             }
-            assertThat(node.ports().containsKey("CONTROLLER"))
+            assertThat(node.broker().ports().containsKey("CONTROLLER"))
                     .isEqualTo(protection.isOpen() || protection == Protection.RULES);
-            assertThat(new Ports(config).describe(node.ports()))
-                    .hasSize(node.ports().size() + 1)
+            assertThat(new Ports(config).describe(node.broker().ports()))
+                    .hasSize(node.broker().ports().size() + 1)
                     .filteredOn(line -> line.contains("closed"))
                     .hasSize(protection.http == Result.CLOSED ? 2 : 0);
-        } finally {
-            BrokerFixture.await(node.stop());
         }
 
         settings.put("listeners", "CLIENT://127.0.0.1:19092");

@@ -78,7 +78,7 @@ class PublishKillIT {
                 }
                 if (kill <= KILLS && answers.size() > kill * RECORDS / (KILLS + 1)) {
                     kill++;
-                    node.close();
+                    node.kill();
                     hearTheRest();
                     node = launch(data);
                     connect();

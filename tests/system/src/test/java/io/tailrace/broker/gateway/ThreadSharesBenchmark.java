@@ -5,6 +5,7 @@ import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("cluster")
 @Timeout(1_800)
+@RunsAlone
 final class ThreadSharesBenchmark {
 
     private static final int CLIENTS = 32;

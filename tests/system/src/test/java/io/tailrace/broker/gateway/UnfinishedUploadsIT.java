@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.broker.RunsAlone;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("cluster")
 @Timeout(300)
 @EnabledOnOs(OS.LINUX)
+@RunsAlone
 final class UnfinishedUploadsIT {
 
     private static final int PAGES = 150;

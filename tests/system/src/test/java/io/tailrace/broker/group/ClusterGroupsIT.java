@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import io.tailrace.broker.group.ConsumerFleet.Protocol;
 import io.tailrace.broker.net.RawClient;
@@ -57,6 +58,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Groups of a cluster of three: whichever node a client begins with, it finds them; they move with their partition, and outlive their coordinator. */
 @Tag("cluster")
+@RunsAlone
 class ClusterGroupsIT {
 
     private static final int PARTITIONS = 6;

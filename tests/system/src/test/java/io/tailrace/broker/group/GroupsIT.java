@@ -117,7 +117,7 @@ class GroupsIT {
                 ConsumerFleet.Member extra = fleet.join(protocol);
                 // Anywhere between the first step of the rebalance and the work after it.
                 TimeUnit.MILLISECONDS.sleep(kill * 397L % 2_000);
-                node.close();
+                node.kill();
                 node = NodeProcess.launch(data, port, SETTINGS);
                 fleet.untilSharedEvenly("after kill " + kill, 100);
                 fleet.checkCommits();

@@ -62,7 +62,7 @@ class KillIT {
                     send(producer, counter++, offsets);
                 }
                 if (kill < KILLS) {
-                    node.close();
+                    node.kill();
                     node = NodeProcess.launch(data, port, "num.partitions", "3");
                 }
             }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import io.tailrace.broker.command.Commands;
 import io.tailrace.broker.command.TypedLine;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The cases of {@code tailrace recover} that its runbook does not show. */
 @Timeout(900)
 @Tag("cluster")
+@RunsAlone
 final class RecoveryIT {
 
     @TempDir

@@ -8,6 +8,7 @@ import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The reactive client writes and reads in a group while nodes of the cluster are killed: each record is written once, in order, and none is skipped by the group. */
 @Tag("cluster")
+@RunsAlone
 class ReactiveFailoverIT {
 
     private static final int KEYS = 12;

@@ -106,7 +106,7 @@ class ReactiveKillIT {
                 });
                 int victim = kill % 3;
                 if (victim == 2) {
-                    node.close();
+                    node.kill();
                     node = NodeProcess.launch(data, port, SETTINGS);
                 } else {
                     services.get(victim).destroyForcibly().waitFor();

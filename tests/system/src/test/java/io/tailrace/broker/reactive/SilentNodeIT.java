@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.smallrye.mutiny.Uni;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.cli.CommandLine;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Consumer;
@@ -61,6 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("cluster")
 @Timeout(600)
+@RunsAlone
 final class SilentNodeIT {
 
     private static final Duration TIMEOUT = Eventually.TIMEOUT;

@@ -115,7 +115,7 @@ class CompactionIT {
                 expected.putAll(produce(address, topic, RECORDS / 2));
                 set(address, topic.topic(), "min.compaction.lag.ms", "0");
                 until(() -> names(partition).stream().anyMatch(name -> name.endsWith(".log.cleaned")));
-                node.close();
+                node.kill();
                 node = NodeProcess.launch(data, port, slow);
                 assertNewest(address, topic, expected);
             }

@@ -6,6 +6,7 @@ import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonArray;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The registry on three processes while they hang or are killed. */
 @Tag("cluster")
+@RunsAlone
 class SchemaFailoverIT {
 
     private static final int CLIENTS = 21;

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.access.Certificates;
-import io.tailrace.broker.chaos.RootSite;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,13 +24,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.parallel.ResourceAccessMode;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** A read-only root or installation, and restricted temporary directories, which each test mounts in a namespace of its own. */
 @Tag("cluster")
 @EnabledOnOs(OS.LINUX)
-@ResourceLock(value = RootSite.NETWORK, mode = ResourceAccessMode.READ)
 final class HardenedHostIT {
 
     private static final String READ_ONLY_INSTALLATION =

@@ -78,7 +78,7 @@ class LogDirMovesIT {
                     .containsAll(eachPartition("Reassignment of replica moved-%d-1 is still in progress."));
 
             Path gone = deleteTopic(port, one, two);
-            node.close(); // kill -9
+            node.kill();
             Files.move(gone, one.resolve("gone-0")); // as if the process had ended before it renamed the directory
             node = NodeProcess.launch(one, port, settings);
             assertThat(ok(tools, "kafka-reassign-partitions", NodeWithTools.with(file, "--verify")))

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,6 +43,7 @@ import org.slf4j.LoggerFactory;
  * Meanwhile the nodes are killed one after the other. A read_committed consumer finds every record once, and in order.
  */
 @Tag("cluster")
+@RunsAlone
 class ClusterTransactionsIT {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterTransactionsIT.class);
