@@ -15,7 +15,7 @@ import java.util.function.ToLongFunction;
  *
  * @param <L> a log
  */
-final class LogsInMemory<L> {
+public final class LogsInMemory<L> {
 
     /** A log that is unused for this long is unloaded even if there is room for it. */
     static final long IDLE_MS = 300_000;
@@ -33,7 +33,8 @@ final class LogsInMemory<L> {
      */
     private static final int MAX_OVERSHOOT = 2_000;
 
-    private final int capacity;
+    private final int maxCapacity;
+    private int capacity;
     private final ToLongFunction<L> usedAtMs;
     private final ArrayDeque<Entry<L>> queue = new ArrayDeque<>();
 
@@ -42,8 +43,19 @@ final class LogsInMemory<L> {
      * @param usedAtMs returns when a log was last used
      */
     LogsInMemory(int capacity, ToLongFunction<L> usedAtMs) {
+        this.maxCapacity = capacity;
         this.capacity = capacity;
         this.usedAtMs = usedAtMs;
+    }
+
+    /** Lowers the capacity while other uses need the memory, or raises it again up to the configured one. */
+    public void limitTo(int logs) {
+        capacity = Math.min(maxCapacity, logs);
+    }
+
+    /** Returns how much of the capacity is in use, if there are {@code all} logs, loaded or not. */
+    public int weight(int all) {
+        return queue.size() + all / UNLOADED_PER_LOADED;
     }
 
     int size() {

@@ -20,13 +20,14 @@ public final class ProducerMemory {
     private final Set<LogState> logs = new LinkedHashSet<>();
 
     private long size;
+    private int maxSize;
     private long evictAbove;
     private long evicted;
     private long lastCutoffMs;
 
     ProducerMemory(ProducerLimits limits) {
         this.limits = limits;
-        this.evictAbove = limits.maxProducers();
+        this.maxSize = limits.maxProducers();
     }
 
     /** Returns the number of remembered producers; a producer counts once for each log. */
@@ -35,7 +36,15 @@ public final class ProducerMemory {
     }
 
     public int maxSize() {
-        return limits.maxProducers();
+        return maxSize;
+    }
+
+    /**
+     * Lowers the limit while other uses need the memory, or raises it again up to the configured one. It never falls
+     * below the current size, and only a new producer causes an eviction.
+     */
+    public void limitTo(int producers) {
+        maxSize = (int) Math.min(limits.maxProducers(), Math.max(Math.min(size, maxSize), producers));
     }
 
     /** Returns how many producers were evicted since the shard was opened. */
@@ -58,19 +67,19 @@ public final class ProducerMemory {
         } else if (before == 0) {
             logs.add(log);
         }
-        if (after > before && size > evictAbove) {
+        if (after > before && size > Math.max(maxSize, evictAbove)) {
             evict();
         }
     }
 
     private void evict() {
-        Eviction eviction = new Eviction(
-                logs.stream().flatMapToLong(LogState::evictableWritesMs), size - limits.retainedProducers());
+        long retained = (long) limits.retainedProducers() * maxSize / limits.maxProducers();
+        Eviction eviction = new Eviction(logs.stream().flatMapToLong(LogState::evictableWritesMs), size - retained);
         List.copyOf(logs).forEach(log -> log.evictProducers(eviction));
         evicted += eviction.count();
         lastCutoffMs = eviction.count() == 0 ? lastCutoffMs : eviction.cutoffMs();
         // Producers with open transactions cannot be evicted, so the count may still be above the limit. To avoid a
         // scan at every append, let it grow by a quarter before the next eviction.
-        evictAbove = Math.max(limits.maxProducers(), size * 5 / 4);
+        evictAbove = size * 5 / 4;
     }
 }

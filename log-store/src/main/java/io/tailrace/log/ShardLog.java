@@ -187,6 +187,10 @@ public final class ShardLog implements AutoCloseable {
         return state.producers();
     }
 
+    public LogsInMemory<?> logsInMemory() {
+        return state.inMemory();
+    }
+
     public LogMoves moves() {
         return moves;
     }

@@ -23,6 +23,7 @@ import io.tailrace.broker.peer.DirectMembership;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.broker.trust.NodeTls;
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.http.NotReadyException;
@@ -75,6 +76,9 @@ public final class Broker {
      */
     private static final long MAX_MEMBERSHIP_DELAY_MS = 5_000;
 
+    /** How often caches give up the memory that other uses need. */
+    private static final long RECLAIM_MS = 2_000;
+
     private final Vertx vertx;
     private final BrokerConfig config;
     private final ClusterPort clusterPort;
@@ -101,10 +105,10 @@ public final class Broker {
         core.health.watch(ProblemCode.CLUSTER_CONFLICT, () -> clusterPort.conflict().stream()
                 .toList());
         core.health.watch(() -> CertificateWatch.problems(core.live.get(), Instant.now()));
-        this.gateway = new GatewayDeployment(vertx, config, storage.space());
+        this.gateway = new GatewayDeployment(vertx, config, core.memory, storage.space());
         core.health.watch(ProblemCode.TOKENS_REJECTED, gateway::problems);
         this.listenerDeps = ListenerDependencies.plain(
-                        new RequestBudget(config.network().queuedMaxBytes()), core.metrics.listeners())
+                        core.memory, new RequestBudget(config.network().queuedMaxBytes()), core.metrics.listeners())
                 .with(core.gatekeeper.quotas());
     }
 
@@ -181,6 +185,7 @@ public final class Broker {
 
     private Future<?> startComponents() {
         clusterPort.membership().ifPresent(it -> vertx.setTimer(MAX_MEMBERSHIP_DELAY_MS, late -> it.begin()));
+        Metronome.setPeriodic(vertx, RECLAIM_MS, core.memory::reclaim);
         return core.start(List.of(
                 Component.starting("stamps of the directories", this::stampStart),
                 core.health.component(storage.space()),
@@ -333,6 +338,10 @@ public final class Broker {
         Map<String, Integer> ports = new LinkedHashMap<>(open == null ? Map.of() : open.ports());
         httpPort.ifPresent(port -> ports.put(HTTP, port));
         return Map.copyOf(ports);
+    }
+
+    public MemoryPlan memory() {
+        return core.memory;
     }
 
     /** How long {@link #stop} may take: longer while other nodes cannot do without this one. */

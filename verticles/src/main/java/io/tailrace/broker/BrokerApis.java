@@ -84,6 +84,7 @@ import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.group.MemberConnections;
 import io.tailrace.broker.metrics.NodeMetrics;
+import io.tailrace.broker.nodes.MemoryPlans;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.Authorizer;
@@ -94,6 +95,8 @@ import io.tailrace.broker.transaction.LocalMarkers;
 import io.tailrace.broker.transaction.TransactionCoordinators;
 import io.tailrace.cluster.group.share.ShareGroupSettings;
 import io.tailrace.cluster.group.streams.StreamsGroupSettings;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Vertx;
@@ -129,8 +132,8 @@ final class BrokerApis {
         int nodeId = config.node().id();
         TransactionCoordinators transactions = new TransactionCoordinators(nodeId, bus, view, nodes);
         ProducerIds producerIds = new ProducerIds(metadata.controller(), view, nodeId);
-        List<KafkaApi<?>> apis =
-                new ArrayList<>(data(config, bus, transactions, producerIds, metadata, authorizer, schemas, racks));
+        List<KafkaApi<?>> apis = new ArrayList<>(data(
+                MemoryPlans.of(vertx), config, bus, transactions, producerIds, metadata, authorizer, schemas, racks));
         apis.addAll(admin(config, metadata, live, gatekeeper.mutations(), authorizer));
         apis.addAll(access(gatekeeper.hasRules(), metadata, authorizer));
         GroupCoordinators groups = new GroupCoordinators(bus, view, nodeId, metadata.lease());
@@ -243,6 +246,7 @@ final class BrokerApis {
     }
 
     private static List<KafkaApi<?>> data(
+            MemoryPlan memory,
             BrokerConfig config,
             Bus bus,
             TransactionCoordinators transactions,
@@ -253,7 +257,7 @@ final class BrokerApis {
             RackTraffic racks) {
         MetadataView view = metadata.view();
         FetchSessions sessions = new FetchSessions(
-                config.fetch().sessions(), FetchSessions.partitionsThatFit(), new SecureRandom()::nextInt);
+                config.fetch().sessions(), memory.account(MemoryUse.FETCH_SESSIONS), new SecureRandom()::nextInt);
         return List.of(
                 new ProduceApi(bus, transactions, view, authorizer, schemas, racks),
                 new FetchApi(

@@ -18,6 +18,8 @@ import io.tailrace.broker.net.DescriptorReserve;
 import io.tailrace.broker.net.KafkaWebSockets;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.cluster.config.TopicConfigs;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.GatewayConfig;
@@ -43,6 +45,7 @@ import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.loop.ClientMoves;
 import io.tailrace.gateway.memory.ConnectionMemory;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.presence.Audience;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.registry.SchemaRegistry;
@@ -85,12 +88,14 @@ final class GatewayDeployment {
 
     private final Vertx vertx;
     private final BrokerConfig config;
+    private final MemoryPlan memory;
     private final DiskSpace space;
     private final AtomicReference<@Nullable String> deployed = new AtomicReference<>();
     private final AtomicReference<@Nullable Followers> followers = new AtomicReference<>();
     private volatile @Nullable ClientMoves moves;
 
-    GatewayDeployment(Vertx vertx, BrokerConfig config, DiskSpace space) {
+    GatewayDeployment(Vertx vertx, BrokerConfig config, MemoryPlan memory, DiskSpace space) {
+        this.memory = memory;
         this.space = space;
         this.vertx = vertx;
         this.config = config;
@@ -162,8 +167,8 @@ final class GatewayDeployment {
                 logs, configs, metadata, keys.atThisNode(), telling.gateway().durableStreams());
         Tables tables = tables(logs, keys, metadata, configs);
         followers.set(new Followers(indexes, keys, tables, revocations, streams, peers.reads()));
-        RecentReads recent = new RecentReads(configs);
-        peers.reads().serve(recent);
+        RecentReads recent = new RecentReads(configs, memory.account(MemoryUse.RECENT_READS));
+        peers.reads().serve(recent, memory);
         int nodeId = config.node().id();
         EndUsers users = new EndUsers(
                 revocations,
@@ -177,7 +182,7 @@ final class GatewayDeployment {
                 peers.apis(),
                 peers.registry(),
                 node,
-                GatewayVerticle.sessions(),
+                GatewayVerticle.sessions(GatewayMemory.of(vertx)),
                 startMoves(metadata, users.audience()),
                 new TailReaders(
                         config.node().shards(), id -> metadata.image().topic(id).isPresent()),
@@ -190,7 +195,7 @@ final class GatewayDeployment {
                 new HttpNewcomers(DescriptorReserve.ofThisProcess()),
                 new GatewayDependencies.Telling(
                         telling.traffic(),
-                        new LagHistory(),
+                        new LagHistory(memory.account(MemoryUse.LAG_HISTORY)),
                         NodeHistory.of(metadata),
                         telling.scrape()::text,
                         telling.readiness(),
@@ -212,7 +217,7 @@ final class GatewayDeployment {
                 space.guard(new RealDisk()),
                 config.storage().dirs().getFirst().resolve(KEY_INDEXES),
                 config.storage().minFreeBytes(),
-                WorkerLanes.countForThisProcess());
+                WorkerLanes.count(memory));
         return new KeyIndexes(vertx, logs, metadata, settings);
     }
 
@@ -222,11 +227,7 @@ final class GatewayDeployment {
         LookupCalls calls = new LookupCalls(nodeId, metadata, peers.racks());
         Lookups.Dependencies deps = new Lookups.Dependencies(
                 nodeId, metadata, peers.logs(), indexes, new RegistryLag(peers.registry()), calls);
-        Lookups lookups = new Lookups(
-                vertx,
-                deps,
-                WorkerLanes.countForThisProcess(),
-                Runtime.getRuntime().maxMemory() / 8);
+        Lookups lookups = new Lookups(vertx, deps, WorkerLanes.count(memory), memory);
         calls.serve(lookups.server());
         return lookups;
     }
@@ -238,8 +239,8 @@ final class GatewayDeployment {
                 new Tables.Dependencies(logs, keys, metadata, topic -> configs.apply(topic)
                         .compaction()
                         .deleteRetentionMs()),
-                WorkerLanes.countForThisProcess(),
-                Runtime.getRuntime().maxMemory() / 4);
+                WorkerLanes.count(memory),
+                GatewayMemory.of(vertx).maxTableBytes());
     }
 
     /** Serves the streams that this node leads, also to other nodes, and also if it has no HTTP port. */

@@ -104,7 +104,7 @@ final class HealthDeployment implements HealthSources {
         watch(ProblemCode.DISK_FULL, disks::shortages);
         watch(ProblemCode.OVERLOADED, ThreadShortage::problems);
         watch(ProblemCode.CLIENTS_REFUSED, DescriptorReserve.ofThisProcess()::problems);
-        watch(ProblemCode.CLIENTS_REFUSED, GatewayMemory.ofThisProcess()::problems);
+        watch(ProblemCode.CLIENTS_REFUSED, GatewayMemory.of(vertx)::problems);
         int nodeId = config.node().id();
         return HealthMonitor.start(
                         vertx,

@@ -45,19 +45,12 @@ final class ListenerSettings {
         NetworkConfig network = config.network();
         ConnectionLimits usual = ConnectionLimits.defaults();
         return new ConnectionLimits(
-                maxConnections(network),
+                network.maxConnections(),
                 network.maxConnectionsOfListeners(),
                 network.maxConnectionsPerIp(),
                 network.maxConnectionsPerIpOverrides(),
                 network.idleMs(),
                 usual.partialFrameMs(),
                 usual.authenticationMs());
-    }
-
-    /** Returns the configured limit, or by default as many connections as fit into a quarter of the heap. */
-    private static int maxConnections(NetworkConfig network) {
-        return network.maxConnections() == Integer.MAX_VALUE
-                ? ConnectionLimits.mostFor(Runtime.getRuntime().maxMemory())
-                : network.maxConnections();
     }
 }

@@ -20,6 +20,7 @@ import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.mirror.NodeMirror;
 import io.tailrace.broker.mirror.OwnCluster;
+import io.tailrace.broker.nodes.MemoryPlans;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.nodes.NodeCallVerticle;
 import io.tailrace.broker.nodes.NodeCalls;
@@ -44,9 +45,12 @@ import io.tailrace.cluster.group.consumer.ConsumerKind;
 import io.tailrace.cluster.group.consumer.ReadRacks;
 import io.tailrace.cluster.group.share.ShareKind;
 import io.tailrace.cluster.group.streams.StreamsKind;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.transaction.TransactionSettings;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.health.ProblemCode;
@@ -92,6 +96,7 @@ public final class NodeCore {
     final TieringDeployment tiering;
     final HealthDeployment health;
     final DebugResource debug;
+    final MemoryPlan memory = new MemoryPlan(Runtime.getRuntime().maxMemory());
     final NodeMetrics metrics = new NodeMetrics();
 
     private final Vertx vertx;
@@ -121,6 +126,9 @@ public final class NodeCore {
         this.config = config;
         this.links = links;
         this.directories = directories;
+        MemoryPlans.attach(vertx, memory);
+        metrics.watch(memory);
+        metrics.watch(GatewayMemory.attach(vertx, memory));
         this.metadata = new NodeMetadata(vertx, config, links, claimed, directories, restored, broken::tryComplete);
         if (!directories.failures().isEmpty()) {
             metadata.logLost();
@@ -167,6 +175,7 @@ public final class NodeCore {
         health.watch(ProblemCode.DISK_FAILED, this::failedDirectories);
         health.watch(ProblemCode.MIRROR_FAILING, this::mirrorProblems);
         health.watch(ProblemCode.OVERLOADED, this::overload);
+        health.watch(ProblemCode.CLIENTS_REFUSED, memory::problems);
         health.watch(backup::problems);
     }
 
@@ -275,7 +284,8 @@ public final class NodeCore {
         ShardSettings rules = new ShardSettings(
                 config.node().id(),
                 OpenFileShare.ofShard(config.node().shards()),
-                LogMemoryShare.ofShard(config.node().shards()),
+                LogMemoryShare.ofShard(
+                        memory.account(MemoryUse.LOGS).maxBytes(), config.node().shards()),
                 config.storage().minFreeBytes(),
                 config.storage().retentionCheckMs(),
                 config.transactions().producerIdExpirationMs(),

@@ -10,6 +10,7 @@ import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
 import io.tailrace.gateway.log.Workers;
 import io.tailrace.gateway.lookup.LogSearch;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.server.Listener;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
@@ -54,8 +55,8 @@ public final class GatewayVerticle extends VerticleBase {
     }
 
     /** Creates the node's publish sessions, for {@link GatewayDependencies}. */
-    public static PublishSessions sessions() {
-        return new PublishSessions(Limits.defaults());
+    public static PublishSessions sessions(GatewayMemory memory) {
+        return new PublishSessions(Limits.defaults(), memory.maxSessions());
     }
 
     @Override
@@ -64,12 +65,15 @@ public final class GatewayVerticle extends VerticleBase {
                 WORKERS, Math.max(2, Runtime.getRuntime().availableProcessors())));
         workers = pool;
         Later later = Later.on(context);
-        LogReads reads = new LogReads(deps.logs(), deps.keys(), deps.recentReads(), deps.metadata(), pool, later);
+        GatewayMemory memory = GatewayMemory.of(vertx);
+        LogReads reads =
+                new LogReads(deps.logs(), deps.keys(), deps.recentReads(), deps.metadata(), pool, later, memory);
         EventLoopServices loop = new EventLoopServices(
                 vertx,
+                memory,
                 reads,
                 new LogSearch(deps.logs(), deps.keys(), pool),
-                new Tails(deps.tails(), deps.logs(), pool, later),
+                new Tails(deps.tails(), deps.logs(), pool, later, memory),
                 deps.tables(),
                 new Publisher(deps.logs()),
                 new Growth(context, deps.metadata()),

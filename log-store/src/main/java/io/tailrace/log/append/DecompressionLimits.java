@@ -25,8 +25,7 @@ public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
      * The default limits: 1 GiB per batch, which takes about half a second to decompress, and an eighth of the heap for
      * one record or block.
      */
-    public static final DecompressionLimits DEFAULT =
-            new DecompressionLimits(1L << 30, Math.clamp(Runtime.getRuntime().maxMemory() / 8, 16 << 20, 1 << 30));
+    public static final DecompressionLimits DEFAULT = new DecompressionLimits(1L << 30, ItemLimit.BLOCK.bytes());
 
     /**
      * The heap that kafka-clients needs for one parsed record header, even for an empty one that takes two bytes on the

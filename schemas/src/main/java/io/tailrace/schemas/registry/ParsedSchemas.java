@@ -40,21 +40,42 @@ public final class ParsedSchemas {
         }
     }
 
-    private final long capacityBytes;
-    private final long maxParseBytes;
+    /** The heap for schemas. Its limits may change at any time. */
+    public interface Memory {
+        /** Returns the limit of the cache. */
+        long cacheBytes();
+
+        /** Returns the limit for parsing a stored schema. */
+        long maxParseBytes();
+
+        /** Returns the limit for parsing the schema of a request, which can be rejected. */
+        default long freeParseBytes() {
+            return maxParseBytes();
+        }
+
+        /** Receives the size of the cache after each change. */
+        default void onCached(long bytes) {}
+    }
+
+    private record Fixed(long cacheBytes, long maxParseBytes) implements Memory {}
+
+    private final Memory memory;
     private final ReentrantLock largeWork = new ReentrantLock(true);
     private final Map<StoredSchema, Entry> cache = new ConcurrentHashMap<>();
     private final Queue<Entry> oldestFirst = new ArrayDeque<>();
     private long usedBytes;
 
-    /** Lets the parsing of one schema take a third of the heap. */
+    /** Creates a cache for use outside a node. The parsing of one schema may take a third of the heap. */
     public ParsedSchemas(long capacityBytes) {
         this(capacityBytes, Runtime.getRuntime().maxMemory() / 3);
     }
 
     ParsedSchemas(long capacityBytes, long maxParseBytes) {
-        this.capacityBytes = capacityBytes;
-        this.maxParseBytes = maxParseBytes;
+        this(new Fixed(capacityBytes, maxParseBytes));
+    }
+
+    public ParsedSchemas(Memory memory) {
+        this.memory = memory;
     }
 
     public Optional<ParsedSchema> cached(StoredSchema schema) {
@@ -108,7 +129,7 @@ public final class ParsedSchemas {
     private Entry entry(RegistryState state, StoredSchema schema) {
         Entry entry = cache.get(schema);
         if (entry == null) {
-            ParseBudget budget = new ParseBudget(maxParseBytes, this::awaitTurn);
+            ParseBudget budget = new ParseBudget(memory.maxParseBytes(), this::awaitTurn);
             ParsedSchema parsed = parse(state, schema.context(), schema.content(), SchemaParser.Mode.STORED, budget);
             entry = new Entry(schema, parsed, budget.usedBytes(), budget.isLarge());
             add(entry);
@@ -123,11 +144,18 @@ public final class ParsedSchemas {
             oldestFirst.add(entry);
             usedBytes += entry.bytes();
         }
+        shrink();
+    }
+
+    /** Evicts the oldest schemas until the others fit, but keeps the newest. */
+    public synchronized void shrink() {
+        long capacityBytes = memory.cacheBytes();
         while (usedBytes > capacityBytes && oldestFirst.size() > 1) {
             Entry oldest = oldestFirst.remove();
             cache.remove(oldest.schema());
             usedBytes -= oldest.bytes();
         }
+        memory.onCached(usedBytes);
     }
 
     /**
@@ -135,6 +163,7 @@ public final class ParsedSchemas {
      * stored schemas, because the text may grow when it is stored.
      */
     ParsedSchema parse(RegistryState state, String context, SchemaContent content, SchemaParser.Mode mode) {
+        long maxParseBytes = memory.freeParseBytes();
         return parse(
                 state, context, content, mode, new ParseBudget(maxParseBytes - maxParseBytes / 16, this::awaitTurn));
     }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -43,11 +44,16 @@ public final class RegistryApi {
     private static final String VERSION = "{\"version\":\"8.1.0\",\"commitId\":\"tailrace\"}";
 
     private final ParsedSchemas parsed;
-    private final long capacityBytes;
+    private final LongSupplier capacityBytes;
     private final List<Route> routes;
 
     /** @param capacityBytes the size of the state beyond which additions are rejected */
     public RegistryApi(ParsedSchemas parsed, long capacityBytes, Supplier<String> clusterId) {
+        this(parsed, () -> capacityBytes, clusterId);
+    }
+
+    /** @param capacityBytes returns the current size beyond which additions are rejected */
+    public RegistryApi(ParsedSchemas parsed, LongSupplier capacityBytes, Supplier<String> clusterId) {
         this.parsed = parsed;
         this.capacityBytes = capacityBytes;
         this.routes = List.of(
@@ -124,7 +130,8 @@ public final class RegistryApi {
                 places.set(0, ":" + SubjectName.contextOf(target) + ":" + SubjectName.plain(target));
             }
         }
-        RegistryCall call = new RegistryCall(state, parsed, rights, request, context(request), places, capacityBytes);
+        RegistryCall call =
+                new RegistryCall(state, parsed, rights, request, context(request), places, capacityBytes.getAsLong());
         return parsed.work(() -> route.handler().apply(call));
     }
 

@@ -7,6 +7,7 @@ import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.log.Later;
 import io.tailrace.gateway.log.LogShards;
@@ -72,13 +73,12 @@ public final class NodeReads {
     }
 
     /** Starts to serve the gateways of other nodes. */
-    public void serve(RecentReads recent) {
+    public void serve(RecentReads recent, MemoryPlan memory) {
         loop.runOnContext(here -> {
             Runtime runtime = Runtime.getRuntime();
             workers = new Workers(vertx.createSharedWorkerExecutor(
                     "tailrace-gateway-reads", Math.clamp(runtime.availableProcessors(), 2, MAX_WORKERS)));
-            server = new ReadServer(
-                    new OwnShards(bus), recent, metadata, workers, Later.on(loop), runtime.maxMemory() / 32);
+            server = new ReadServer(new OwnShards(bus), recent, metadata, workers, Later.on(loop), memory);
             channel = NodeChannel.withCodec(
                     vertx, metadata, Addresses::reads, Message.class, "tailrace.reads", nodeId, this::answer);
         });

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class HttpsEngine extends SSLEngineOptions {
     private final SslContext context;
 
-    HttpsEngine(SslContext tls) {
-        this.context = new Contexts(tls);
+    HttpsEngine(SslContext tls, GatewayMemory memory) {
+        this.context = new Contexts(tls, memory);
     }
 
     @Override
@@ -45,8 +45,10 @@ final class HttpsEngine extends SSLEngineOptions {
     private static final class Contexts extends SslContext {
 
         private final SslContext real;
+        private final GatewayMemory memory;
 
-        Contexts(SslContext real) {
+        Contexts(SslContext real, GatewayMemory memory) {
+            this.memory = memory;
             this.real = real;
         }
 
@@ -84,7 +86,7 @@ final class HttpsEngine extends SSLEngineOptions {
         @Override
         protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls, Executor tasks) {
             HandshakeSteps steps = new HandshakeSteps();
-            return new Installer(real.newHandler(allocator, steps), steps);
+            return new Installer(real.newHandler(allocator, steps), steps, memory);
         }
 
         @Override
@@ -101,11 +103,13 @@ final class HttpsEngine extends SSLEngineOptions {
     private static final class Installer extends SslHandler {
         private final SslHandler tls;
         private final HandshakeSteps steps;
+        private final GatewayMemory memory;
 
-        Installer(SslHandler tls, HandshakeSteps steps) {
+        Installer(SslHandler tls, HandshakeSteps steps, GatewayMemory memory) {
             super(tls.engine());
             this.tls = tls;
             this.steps = steps;
+            this.memory = memory;
         }
 
         @Override
@@ -117,7 +121,7 @@ final class HttpsEngine extends SSLEngineOptions {
                     .replace(this, channel.name(), tls);
             AcceptPacer.install(channel.channel(), AcceptPacer.MAX_PENDING_WITH_TLS);
             // Vert.x reports a connection only after its handshake, which takes memory too.
-            ConnectionMemory.admit(GatewayMemory.ofThisProcess(), channel.channel());
+            ConnectionMemory.admit(memory, channel.channel());
         }
 
         /** Does not release the engine, which belongs to the real handler. */

@@ -60,6 +60,7 @@ public final class Listener {
      */
     private static final long MIN_SPREAD_MS = 2_000;
 
+    private final GatewayMemory memory;
     private final HttpServer server;
     private final Supplier<HttpServer> registryServers;
     private volatile @Nullable HttpServer registryServer;
@@ -89,13 +90,12 @@ public final class Listener {
 
     /** Creates the HTTP server. It must be called on the Vert.x context that will serve the connections. */
     public Listener(Vertx vertx, String host, Rules rules, MetadataView metadata, Served served) {
+        this.memory = served.loop().memory();
         this.server = vertx.createHttpServer(options(rules.tls()));
         Handler<HttpConnection> onConnection = connection -> {
             if (connection instanceof HttpServerConnection known) {
                 AcceptPacer.install(known.channelHandlerContext().channel(), AcceptPacer.MAX_PENDING);
-                ConnectionMemory.admit(
-                        GatewayMemory.ofThisProcess(),
-                        known.channelHandlerContext().channel());
+                ConnectionMemory.admit(memory, known.channelHandlerContext().channel());
             }
             served.newcomers().handle(connection);
         };
@@ -170,12 +170,12 @@ public final class Listener {
     }
 
     /** Enables TLS. Browsers then use HTTP/2, but still open WebSockets over HTTP/1.1. */
-    private static void encrypt(HttpServerOptions options, SslContext tls) {
+    private void encrypt(HttpServerOptions options, SslContext tls) {
         options.getInitialSettings().setMaxHeaderListSize(MAX_HTTP2_HEADER_BYTES);
         // Vert.x insists on a key store, although the context has the keys.
         options.setSsl(true)
                 .setUseAlpn(true)
-                .setSslEngineOptions(new HttpsEngine(tls))
+                .setSslEngineOptions(new HttpsEngine(tls, memory))
                 .setKeyCertOptions(new JksOptions());
     }
 

@@ -6,11 +6,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.StreamTopics;
-import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.support.Eventually;
-import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
+import io.tailrace.support.Http;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -18,15 +18,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
-@Isolated("it takes the HTTP memory of all nodes in this JVM")
 @Timeout(300)
 final class StalledReaderIT {
 
     @Test
     void aReaderOfEventsThatDoesNotReadGivesWayToOthers(@TempDir Path dir) throws Exception {
-        Vertx vertx = Vertx.vertx();
+
         try (BrokerFixture node = BrokerFixture.start(dir);
                 Socket stalled = new Socket()) {
             node.topic("stalled", 1, StreamTopics.KEY, "true");
@@ -41,16 +39,16 @@ final class StalledReaderIT {
                     .write("GET /v1/topics/stalled/streams/s?offset=-1&live=sse HTTP/1.1\r\nHost: localhost\r\n\r\n"
                             .getBytes(UTF_8));
 
-            // The node shares this process's memory. A write fails when the node has closed the connection.
+            // Another response must now wait for the reader's memory. A write fails when the node has closed the
+            // connection.
+            MemoryAccount responses = node.broker().memory().account(MemoryUse.HTTP_RESPONSES);
+            responses.add(responses.maxBytes());
             Eventually.await().untilAsserted(() -> {
-                HttpMemory.ofThisProcess()
-                        .take((ContextInternal) vertx.getOrCreateContext(), Long.MAX_VALUE / 2)
-                        .await()
-                        .close();
+                assertThat(Http.get("http://127.0.0.1:" + node.httpPort() + "/v1/topics")
+                                .statusCode())
+                        .isEqualTo(200);
                 assertThatThrownBy(() -> stalled.getOutputStream().write('\n')).isInstanceOf(IOException.class);
             });
-        } finally {
-            vertx.close().await();
         }
     }
 }

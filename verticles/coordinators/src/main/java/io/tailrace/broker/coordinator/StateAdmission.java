@@ -38,7 +38,9 @@ record StateAdmission(StateMemory memory) {
                 .count();
         long led =
                 topic.partitions().stream().filter(it -> it.leader() == nodeId).count();
-        memory.limitTo(NEW_ENTRIES * Math.max(MIN_LED, (double) led / Math.max(1, replicas)));
+        double fraction = Math.max(MIN_LED, (double) led / Math.max(1, replicas));
+        memory.leads(fraction);
+        memory.limitTo(NEW_ENTRIES * fraction);
     }
 
     /**

@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.coordinator.Growth;
+import io.tailrace.cluster.memory.MemoryAccount;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class StateAdmissionTest {
 
-    private final StateMemory memory = new StateMemory(StateMemory.Kind.GROUPS, 1_000);
+    private final StateMemory memory = new StateMemory(StateMemory.Kind.GROUPS, MemoryAccount.fixed(1_000));
     private final StateAdmission admission = new StateAdmission(memory);
 
     @Test

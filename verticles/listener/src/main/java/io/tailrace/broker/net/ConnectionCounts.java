@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -11,7 +12,12 @@ public final class ConnectionCounts {
 
     private final Map<String, Integer> byListener = new HashMap<>();
     private final Map<String, Integer> byIp = new HashMap<>();
+    private final MemoryAccount memory;
     private int total;
+
+    ConnectionCounts(MemoryAccount memory) {
+        this.memory = memory;
+    }
 
     /**
      * Counts a connection from {@code ip}, or returns the limit that forbids it. If it is counted, the caller must call
@@ -41,18 +47,24 @@ public final class ConnectionCounts {
         if (total >= rules.maxConnections()) {
             return Optional.of("max.connections is " + rules.maxConnections());
         }
+        // An operator's own limit replaces that of the memory plan.
+        if (rules.maxConnections() == Integer.MAX_VALUE && !memory.fits(ConnectionLimits.HEAP_BYTES)) {
+            return Optional.of("max.connections is " + total + " with the heap that is free; raise TAILRACE_HEAP");
+        }
         if (byListener.getOrDefault(listener, 0) >= rules.maxOfListener(listener)) {
             return Optional.of("listener.name." + listener.toLowerCase(Locale.ROOT) + ".max.connections is "
                     + rules.maxOfListener(listener));
         }
         byListener.merge(listener, 1, Integer::sum);
         total++;
+        memory.add(ConnectionLimits.HEAP_BYTES);
         return Optional.empty();
     }
 
     synchronized void unreserve(String listener) {
         decrement(byListener, listener);
         total--;
+        memory.add(-ConnectionLimits.HEAP_BYTES);
     }
 
     private static void decrement(Map<String, Integer> counts, String key) {

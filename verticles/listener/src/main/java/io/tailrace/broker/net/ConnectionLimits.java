@@ -7,7 +7,7 @@ import java.util.Map;
  * Limits on the number of connections and on their timeouts.
  *
  * @param maxConnections of the node, over all listeners that share one {@link ConnectionCounts}
- *     ({@code max.connections})
+ *     ({@code max.connections}); the largest integer leaves the limit to the memory plan
  * @param maxOfListeners by listener name ({@code listener.name.NAME.max.connections})
  * @param maxPerIp from one address ({@code max.connections.per.ip})
  * @param maxPerIpOverrides by literal address ({@code max.connections.per.ip.overrides})
@@ -28,9 +28,6 @@ public record ConnectionLimits(
 
     /** An upper bound of the heap that an idle connection uses. With 10,000 connections, each took 2.4 KB. */
     static final long HEAP_BYTES = 3 * 1024;
-
-    /** Idle connections may use the heap divided by this number. */
-    private static final int HEAP_SHARE = 4;
 
     /** The minimum rate at which a frame must arrive while others wait for memory. */
     private static final long BYTES_PER_SECOND = 16 * 1024;
@@ -57,11 +54,6 @@ public record ConnectionLimits(
      */
     public static ConnectionLimits defaults() {
         return new ConnectionLimits(10_000, Integer.MAX_VALUE, Map.of(), 600_000, 30_000, 10_000);
-    }
-
-    /** Returns the default connection limit for a node with this much heap. */
-    public static int mostFor(long heapBytes) {
-        return (int) Math.min(Integer.MAX_VALUE, heapBytes / HEAP_SHARE / HEAP_BYTES);
     }
 
     /** Returns the connection limit of one listener. */

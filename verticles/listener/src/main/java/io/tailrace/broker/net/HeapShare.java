@@ -148,7 +148,7 @@ final class HeapShare implements GuardedReader.Meter {
     }
 
     private long spareBytes(long bytes) {
-        return bytes > SMALL_BYTES ? heap.capacityBytes() / SPARE : 0;
+        return bytes > SMALL_BYTES ? heap.limitBytes() / SPARE : 0;
     }
 
     /** Releases the heap of a finished request. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
+
 /**
  * The dependencies of a listener.
  *
@@ -25,9 +28,14 @@ public record ListenerDependencies(
 
     /** Returns dependencies without authentication and quotas. */
     public static ListenerDependencies plain(RequestBudget frames, ListenerMetrics metrics) {
+        return plain(new MemoryPlan(MemoryPlan.DEFAULT_HEAP_BYTES), frames, metrics);
+    }
+
+    /** Returns the dependencies of a node, without authentication and quotas. */
+    public static ListenerDependencies plain(MemoryPlan plan, RequestBudget frames, ListenerMetrics metrics) {
         return new ListenerDependencies(
-                NodeMemory.ofThisProcess(frames),
-                new ConnectionCounts(),
+                NodeMemory.of(plan, frames),
+                new ConnectionCounts(plan.account(MemoryUse.KAFKA_CONNECTIONS)),
                 DescriptorReserve.ofThisProcess(),
                 ConnectionAdmission.open(),
                 ConnectionAuthenticator.Factory.anonymous(),

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
+
 /**
  * The limits on memory that clients can make a node use. All listeners of a node share them.
  *
@@ -10,15 +13,8 @@ package io.tailrace.broker.net;
  */
 public record NodeMemory(RequestBudget frames, RequestBudget heap, ResponseMemory responses) {
 
-    /** Clients get a quarter of the heap. The rest is for the node's state and for uncollected garbage. */
-    private static final int HEAP_SHARE = 4;
-
-    /** The minimum that fits one large request. */
-    private static final long MIN_HEAP_BYTES = 16L << 20;
-
-    /** Returns limits that fit the heap and the direct memory of this process. */
-    public static NodeMemory ofThisProcess(RequestBudget frames) {
-        long heapBytes = Math.max(MIN_HEAP_BYTES, Runtime.getRuntime().maxMemory() / HEAP_SHARE);
-        return new NodeMemory(frames, new RequestBudget(heapBytes), ResponseMemory.ofThisProcess());
+    static NodeMemory of(MemoryPlan plan, RequestBudget frames) {
+        return new NodeMemory(
+                frames, new RequestBudget(plan.account(MemoryUse.KAFKA_REQUESTS)), ResponseMemory.ofThisProcess());
     }
 }

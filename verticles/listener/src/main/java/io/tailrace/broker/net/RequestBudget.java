@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequestBudget {
 
-    private final long capacityBytes;
-    private final AtomicLong usedBytes = new AtomicLong();
+    private final MemoryAccount account;
     private final AtomicReference<@Nullable Object> overdrawer = new AtomicReference<>();
     private final Queue<Waiter> first = new ArrayDeque<>();
     private final Queue<Waiter> second = new ArrayDeque<>();
@@ -46,16 +45,21 @@ public final class RequestBudget {
         if (capacityBytes <= 0) {
             throw new IllegalArgumentException("capacity must be positive: " + capacityBytes);
         }
-        this.capacityBytes = capacityBytes;
+        this.account = MemoryAccount.fixed(capacityBytes);
+    }
+
+    /** Creates a budget whose limit follows the memory plan. */
+    RequestBudget(MemoryAccount account) {
+        this.account = account;
     }
 
     /** Returns true if a new frame may be read. */
     boolean hasRoom() {
-        return usedBytes.get() < capacityBytes;
+        return account.fits(1);
     }
 
     long usedBytes() {
-        return usedBytes.get();
+        return account.usedBytes();
     }
 
     /** Returns true while a connection waits for memory. */
@@ -63,13 +67,18 @@ public final class RequestBudget {
         return waiting;
     }
 
+    /** Returns the highest limit. */
     long capacityBytes() {
-        return capacityBytes;
+        return account.maxBytes();
+    }
+
+    long limitBytes() {
+        return account.limitBytes();
     }
 
     /** Charges {@code bytes} that are already in memory. */
     void charge(long bytes) {
-        usedBytes.addAndGet(bytes);
+        account.add(bytes);
     }
 
     /**
@@ -82,14 +91,10 @@ public final class RequestBudget {
 
     /** Like {@link #tryGrow(Object, long)}, but leaves {@code spareBytes} free for others. */
     boolean tryGrow(Object owner, long bytes, long spareBytes) {
-        if (overdraws(owner)) {
-            usedBytes.addAndGet(bytes);
-            return true;
-        }
-        if (usedBytes.addAndGet(bytes) <= capacityBytes - spareBytes) {
-            return true;
-        }
-        if (overdrawer.compareAndSet(null, owner)) {
+        boolean fits = account.fits(bytes + spareBytes);
+        account.add(bytes);
+        // The second check finds the reservations that other threads have made meanwhile.
+        if (overdraws(owner) || (fits && account.fits(spareBytes)) || overdrawer.compareAndSet(null, owner)) {
             return true;
         }
         release(bytes);
@@ -106,7 +111,7 @@ public final class RequestBudget {
 
     /** Releases charged or reserved bytes. */
     void release(long bytes) {
-        usedBytes.addAndGet(-bytes);
+        account.add(-bytes);
         wakeNext();
     }
 
@@ -151,8 +156,7 @@ public final class RequestBudget {
     }
 
     private boolean isDue(@Nullable Waiter waiter) {
-        return waiter != null
-                && (usedBytes.get() + waiter.bytes() <= capacityBytes || waiter.growing() && overdrawer.get() == null);
+        return waiter != null && (account.fits(waiter.bytes()) || waiter.growing() && overdrawer.get() == null);
     }
 
     /** Returns true if {@code owner} is the one that exceeds the budget. */

@@ -4,6 +4,8 @@ package io.tailrace.broker.net;
 import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -22,7 +24,11 @@ final class IdleConnectionsTest {
 
     @Test
     void aNodeOfTheUsualHeapTakesTenThousand() {
-        assertThat(ConnectionLimits.mostFor(160L << 20)).isGreaterThan(10_000);
+        assertThat(new MemoryPlan(160L << 20)
+                                .account(MemoryUse.KAFKA_CONNECTIONS)
+                                .limitBytes()
+                        / ConnectionLimits.HEAP_BYTES)
+                .isGreaterThan(10_000);
     }
 
     @Test

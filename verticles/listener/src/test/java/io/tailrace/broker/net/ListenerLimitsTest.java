@@ -3,6 +3,7 @@ package io.tailrace.broker.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +13,7 @@ final class ListenerLimitsTest {
     @Test
     void countsConnectionsInAllAndByAddress() {
         ConnectionLimits rules = new ConnectionLimits(3, 2, Map.of("10.0.0.9", 0), 1, 1, 1);
-        ConnectionCounts counts = new ConnectionCounts();
+        ConnectionCounts counts = new ConnectionCounts(MemoryAccount.fixed(1 << 20));
 
         assertThat(counts.open("A", "10.0.0.1", rules)).isEmpty();
         assertThat(counts.open("A", "10.0.0.1", rules)).isEmpty();

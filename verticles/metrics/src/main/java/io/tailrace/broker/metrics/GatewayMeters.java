@@ -44,10 +44,9 @@ public final class GatewayMeters implements GatewayMetrics {
         starved = counter(registry, "starved", "Times that a delivery used up a subscription's credit");
         published = counter(registry, "published.records", "Records written for browsers");
         refused = counter(registry, "refused.records", "Records that were not written for browsers");
-        watch(registry, GatewayMemory.ofThisProcess());
     }
 
-    private static void watch(MeterRegistry registry, GatewayMemory memory) {
+    static void watch(MeterRegistry registry, GatewayMemory memory) {
         for (GatewayMemory.Use use : GatewayMemory.Use.values()) {
             Gauge.builder("tailrace.gateway.memory.bytes", memory, it -> (double) it.usedBytes(use))
                     .description("Estimated memory of the gateway's clients")

@@ -2,11 +2,15 @@
 package io.tailrace.broker.metrics;
 
 import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.broker.api.telemetry.ClientMetrics;
 import io.tailrace.broker.bus.RackTraffic;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
+import io.tailrace.gateway.memory.GatewayMemory;
 
 /** All metrics of a node, in one registry. */
 public final class NodeMetrics {
@@ -47,6 +51,31 @@ public final class NodeMetrics {
                     .tag("cause", cause.label())
                     .register(registry);
         }
+    }
+
+    /** Publishes each use of the heap. */
+    public void watch(MemoryPlan plan) {
+        for (MemoryUse use : MemoryUse.values()) {
+            Gauge.builder("tailrace.memory.bytes", plan.account(use), it -> (double) it.usedBytes())
+                    .description("Estimated heap of one use in the memory plan")
+                    .tag("use", use.label())
+                    .register(registry);
+            Gauge.builder("tailrace.memory.limit.bytes", plan.account(use), it -> (double) it.limitBytes())
+                    .description("Heap that one use may take now, beside the others")
+                    .tag("use", use.label())
+                    .register(registry);
+        }
+        Gauge.builder("tailrace.memory.ceiling.bytes", plan, it -> (double) it.ceilingBytes())
+                .description("Heap that all uses may take together")
+                .register(registry);
+        Gauge.builder("tailrace.memory.free.bytes", plan, it -> (double) it.freeBytes())
+                .description("Heap below the ceiling that is neither in use nor guaranteed to a use")
+                .register(registry);
+    }
+
+    /** Publishes the memory of browsers in detail. */
+    public void watch(GatewayMemory memory) {
+        GatewayMeters.watch(registry, memory);
     }
 
     PrometheusMeterRegistry prometheus() {

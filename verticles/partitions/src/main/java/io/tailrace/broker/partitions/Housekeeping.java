@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.partitions;
 
+import io.tailrace.broker.nodes.MemoryPlans;
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.log.LogFailure;
+import io.tailrace.log.LogsInMemory;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ProducerMemory;
 import io.tailrace.log.RemovalTicket;
@@ -51,6 +55,9 @@ final class Housekeeping {
     private final Set<TopicPartition> awaitingSpace = new HashSet<>();
 
     private final StateMemory producerMemory;
+    private final MemoryAccount logMemory;
+    private final int shards;
+    private long reportedLogs;
     private long reportedProducers;
     private long reportedEvictions;
     private long nextRoundMs;
@@ -71,6 +78,8 @@ final class Housekeeping {
         this.onLogLost = deps.onLogLost();
         this.tiered = new TieredLogs(vertx.getOrCreateContext(), partitions, deps.remoteStore());
         this.producerMemory = StateMemory.of(vertx, StateMemory.Kind.PRODUCERS);
+        this.logMemory = MemoryPlans.of(vertx).account(MemoryUse.LOGS);
+        this.shards = deps.bus().shardCount();
         this.removalThread = vertx.createSharedWorkerExecutor("tailrace-removal", 1);
         this.partitions = partitions;
         this.retentionCheckMs = retentionCheckMs;
@@ -99,6 +108,7 @@ final class Housekeeping {
                 partitions.shardLog().tick(SteadyClock.nowMs());
             });
         }
+        reportLogs();
         reportProducers(nowMs);
         if (!busy) {
             step(shard);
@@ -108,10 +118,22 @@ final class Housekeeping {
         }
     }
 
+    private void reportLogs() {
+        LogsInMemory<?> logs = partitions.shardLog().logsInMemory();
+        long weight = logs.weight(partitions.shardLog().partitions().size());
+        logMemory.add((weight - reportedLogs) * LogMemoryShare.LOG_BYTES);
+        reportedLogs = weight;
+        logs.limitTo(LogMemoryShare.ofShard(logMemory.limitBytes(), shards));
+    }
+
     private void reportProducers(long nowMs) {
         ProducerMemory producers = partitions.shardLog().producerMemory();
         producerMemory.add((producers.size() - reportedProducers) * LogMemoryShare.PRODUCER_BYTES);
         reportedProducers = producers.size();
+        long roomBytes = (producerMemory.maxBytes() - producerMemory.usedBytes()) / shards;
+        long ownBytes = reportedProducers * LogMemoryShare.PRODUCER_BYTES;
+        producers.limitTo(
+                LogMemoryShare.producersIn(Math.max(producerMemory.maxBytes() / shards, ownBytes + roomBytes)));
         long evicted = producers.evicted() - reportedEvictions;
         reportedEvictions = producers.evicted();
         producerMemory.overflowed(evicted);

@@ -118,6 +118,7 @@ final class RegistryHost {
         Optional<PartitionKey> wanted = deps.topic().filter(any -> !isStopped).map(it -> PartitionKey.of(it, 0));
         if (!wanted.equals(tail().map(SchemaTail::partition))) {
             Optional<SchemaTail> old = tail();
+            workers.stored().set(0);
             following = wanted.map(this::follow).orElse(null);
             old.ifPresent(tail -> tail.stop(RegistryError.NO_LEADER.because(
                     isStopped ? "This node stops" : "The topic " + RegistryRecord.TOPIC + " was deleted")));
@@ -131,7 +132,7 @@ final class RegistryHost {
         }
         // Allow twice this node's limit for registrations, because a mirror or a leader with a larger heap may have
         // written more.
-        SchemaTail tail = new SchemaTail(deps, partition, 2 * RegistryWorkers.CAPACITY_BYTES);
+        SchemaTail tail = new SchemaTail(deps, partition, 2 * workers.stored().maxBytes());
         tail.follow();
         return new Following(tail, new CatchUps(deps, tail), new SchemaWriter(deps, tail, workers));
     }

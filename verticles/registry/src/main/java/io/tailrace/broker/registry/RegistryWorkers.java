@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.registry;
 
+import io.tailrace.broker.nodes.MemoryPlans;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.schemas.registry.ParsedSchemas;
 import io.tailrace.schemas.registry.RegistryApi;
 import io.tailrace.schemas.registry.RegistryDecision;
@@ -17,14 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class RegistryWorkers {
 
-    /** Registrations are rejected when the schemas take this share of the heap. */
-    static final long CAPACITY_BYTES = Runtime.getRuntime().maxMemory() / 6;
-
-    private static final long CACHE_BYTES = Runtime.getRuntime().maxMemory() / 16;
     private static final int THREADS = 2;
 
     private final RegistryDependencies deps;
-    private final ParsedSchemas parsed = new ParsedSchemas(CACHE_BYTES);
+    private final ParsedSchemas parsed;
+    private final MemoryAccount stored;
 
     /** Separate threads for requests that contain a schema, so that slow compatibility checks do not delay reads. */
     private final WorkerExecutor comparing;
@@ -33,7 +34,40 @@ final class RegistryWorkers {
 
     RegistryWorkers(RegistryDependencies deps) {
         this.deps = deps;
+        MemoryPlan plan = MemoryPlans.of(deps.vertx());
+        MemoryAccount cache = plan.account(MemoryUse.PARSED_SCHEMAS);
+        this.stored = plan.account(MemoryUse.SCHEMAS);
+        this.parsed = new ParsedSchemas(new PlannedMemory(plan, cache));
+        cache.onExcess(parsed::shrink);
         this.comparing = deps.vertx().createSharedWorkerExecutor("tailrace-schemas", THREADS);
+    }
+
+    private record PlannedMemory(MemoryPlan plan, MemoryAccount cache) implements ParsedSchemas.Memory {
+        @Override
+        public long cacheBytes() {
+            return cache.limitBytes();
+        }
+
+        @Override
+        public long maxParseBytes() {
+            return plan.heapBytes() / 3;
+        }
+
+        /** One large schema is parsed at a time, so a full node can afford some memory above its ceiling. */
+        @Override
+        public long freeParseBytes() {
+            return Math.clamp(plan.freeBytes(), maxParseBytes() / 16, maxParseBytes());
+        }
+
+        @Override
+        public void onCached(long bytes) {
+            cache.set(bytes);
+        }
+    }
+
+    /** Returns the account of the registered schemas. */
+    MemoryAccount stored() {
+        return stored;
     }
 
     ParsedSchemas parsed() {
@@ -49,7 +83,7 @@ final class RegistryWorkers {
     private synchronized RegistryApi api() {
         if (api == null) {
             api = new RegistryApi(
-                    parsed, CAPACITY_BYTES, () -> deps.metadata().image().clusterId());
+                    parsed, stored::limitBytes, () -> deps.metadata().image().clusterId());
         }
         return api;
     }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.registry;
 
+import io.tailrace.broker.nodes.MemoryPlans;
 import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.cluster.bus.LogReplay.ReplayException;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
@@ -125,6 +127,9 @@ final class SchemaTail {
             pauseMs = FIRST_PAUSE_MS;
         }
         offset = nextOffset;
+        if (end == null) {
+            MemoryPlans.of(deps.vertx()).account(MemoryUse.SCHEMAS).set(state.sizeBytes());
+        }
         if (end == null && (isLoaded || replay.isLoaded())) {
             isLoaded = true;
             waiters.stream().filter(it -> it.offset() <= offset).toList().forEach(it -> it.reached()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.admin;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -62,6 +63,12 @@ public final class LagHistory {
     private static final int MAX_PER_GROUP = (int) (3_600_000 / INTERVAL_MS);
     private static final int MIN_PER_GROUP = 12;
 
+    /** The estimated heap of a group with its fewest points, and of one point. */
+    private static final long GROUP_BYTES = 1_000;
+
+    private static final long POINT_BYTES = 64;
+
+    private final MemoryAccount memory;
     private final Map<String, Deque<Point>> groups = new HashMap<>();
     private final LongSupplier clock;
     private long sampledMs;
@@ -69,12 +76,39 @@ public final class LagHistory {
     private long lookedMs;
     private boolean isCalm;
 
-    public LagHistory() {
-        this(SteadyClock::nowMs);
+    public LagHistory(MemoryAccount memory) {
+        this(memory, SteadyClock::nowMs);
     }
 
-    LagHistory(LongSupplier clock) {
+    LagHistory(MemoryAccount memory, LongSupplier clock) {
+        this.memory = memory;
         this.clock = clock;
+        memory.onExcess(this::shrink);
+    }
+
+    /** Returns how many groups a sample may have. */
+    long maxGroups() {
+        return memory.limitBytes() / GROUP_BYTES;
+    }
+
+    /** Drops the oldest points, and then whole groups, until the others fit. */
+    private synchronized void shrink() {
+        long limitBytes = memory.limitBytes();
+        long most = Math.max(MIN_PER_GROUP, limitBytes / POINT_BYTES / Math.max(1, groups.size()));
+        long bytes = 0;
+        for (Iterator<Deque<Point>> each = groups.values().iterator(); each.hasNext(); ) {
+            Deque<Point> points = each.next();
+            while (points.size() > most) {
+                points.removeFirst();
+            }
+            long groupBytes = Math.max(GROUP_BYTES, POINT_BYTES * points.size());
+            if (bytes + groupBytes > limitBytes) {
+                each.remove();
+            } else {
+                bytes += groupBytes;
+            }
+        }
+        memory.set(bytes);
     }
 
     /**
@@ -139,6 +173,7 @@ public final class LagHistory {
         groups.keySet().retainAll(sample.keySet());
         int most = Math.clamp(MAX_POINTS / Math.max(1, sample.size()), MIN_PER_GROUP, MAX_PER_GROUP);
         sample.forEach((group, point) -> add(groups.computeIfAbsent(group, id -> new ArrayDeque<>()), point, most));
+        shrink();
     }
 
     private boolean isKnown(String group, Point point) {

@@ -27,12 +27,6 @@ public final class LagSampler {
     /** The number of groups whose offsets are fetched at a time, which bounds the memory of a sample. */
     private static final int GROUPS_PER_REQUEST = 200;
 
-    /**
-     * The maximum number of sampled groups. The history of each takes at least a kilobyte, and all together may take a
-     * sixteenth of the heap.
-     */
-    private static final long MAX_GROUPS = Runtime.getRuntime().maxMemory() / 16 / 1_000;
-
     private final Visitor node;
     private final KafkaApis apis;
     private final PartitionStats stats;
@@ -73,7 +67,7 @@ public final class LagSampler {
                 .compose(response -> {
                     List<ListedGroup> groups = response.groups().stream()
                             .sorted(Comparator.comparing(group -> !GroupRoutes.hasMembers(group)))
-                            .limit(MAX_GROUPS)
+                            .limit(history.maxGroups())
                             .toList();
                     // Sample the partitions even if there are no groups. That records each node's disks, so that they
                     // can still be shown if the node goes offline.

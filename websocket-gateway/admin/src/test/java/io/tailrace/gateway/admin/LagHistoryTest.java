@@ -3,6 +3,7 @@ package io.tailrace.gateway.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
@@ -12,7 +13,7 @@ final class LagHistoryTest {
 
     private long nowMs = 1_000_000_000_000L;
     private long records;
-    private final LagHistory history = new LagHistory(() -> nowMs);
+    private final LagHistory history = new LagHistory(MemoryAccount.fixed(32 << 20), () -> nowMs);
 
     @Test
     void aSlowSampleIsTakenRarelyWithoutViewers() {

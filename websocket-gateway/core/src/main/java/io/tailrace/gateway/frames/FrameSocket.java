@@ -23,6 +23,7 @@ import io.netty.handler.codec.http.websocketx.extensions.WebSocketExtension;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import io.tailrace.gateway.memory.ConnectionMemory;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.wire.Inflate;
 import io.tailrace.gateway.wire.Utf8;
 import io.vertx.core.http.ServerWebSocket;
@@ -71,6 +72,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
 
     private final ContextInternal context;
     private final ChannelHandlerContext channel;
+    private final GatewayMemory memory;
     private final int maxBytes;
     private final @Nullable Inflate inflate;
     private Listener listener = Listener.NOBODY;
@@ -114,6 +116,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
 
     private FrameSocket(ContextInternal context, ServerWebSocket socket, int maxBytes, @Nullable Inflate inflate) {
         this.context = context;
+        this.memory = GatewayMemory.of(context.owner());
         this.inflate = inflate;
         this.maxBytes = maxBytes;
         ChannelHandlerContext replaced = ((WebSocketInternal) socket).channelHandlerContext();
@@ -180,6 +183,10 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
     @Override
     public FrameWriter writer(SocketFlusher flusher, boolean binary, Runnable onDrained, BooleanSupplier mayWrite) {
         return new SocketWriter(this, flusher, binary, onDrained, mayWrite);
+    }
+
+    GatewayMemory memory() {
+        return memory;
     }
 
     /** Whether the peer accepts compressed messages. */

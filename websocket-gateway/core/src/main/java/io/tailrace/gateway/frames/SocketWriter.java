@@ -8,7 +8,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.unix.FileDescriptor;
 import io.tailrace.gateway.memory.ConnectionMemory;
-import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.memory.GatewayMemory.Pressure;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.ServerFrame;
@@ -70,7 +69,6 @@ public final class SocketWriter implements FrameWriter {
     /** The maximum size of a message that is batched with others into one write. Larger ones are written separately. */
     private static final int GATHERED = 16 * 1024;
 
-    private static final GatewayMemory MEMORY = GatewayMemory.ofThisProcess();
     private static final Logger LOG = LoggerFactory.getLogger(SocketWriter.class);
 
     private static final byte[] NOTHING = {};
@@ -280,7 +278,8 @@ public final class SocketWriter implements FrameWriter {
         int length = message.length();
         if (length <= GATHERED) {
             gather(message, length);
-        } else if (length <= WHOLE && !(message.body.isReadable() && MEMORY.isAt(Pressure.LIMIT_QUEUES))) {
+        } else if (length <= WHOLE
+                && !(message.body.isReadable() && socket.memory().isAt(Pressure.LIMIT_QUEUES))) {
             write(FINAL | message.kind, message.head, message.body);
         } else {
             write(message.kind, message.head, Unpooled.EMPTY_BUFFER);
@@ -347,7 +346,8 @@ public final class SocketWriter implements FrameWriter {
     private void sendRest() {
         ByteBuf from = rest;
         while (from != null && channel.channel().isWritable()) {
-            int length = Math.min(MEMORY.isAt(Pressure.LIMIT_QUEUES) ? GATHERED : FRAGMENT, from.readableBytes());
+            int length =
+                    Math.min(socket.memory().isAt(Pressure.LIMIT_QUEUES) ? GATHERED : FRAGMENT, from.readableBytes());
             boolean last = length == from.readableBytes();
             write(last ? FINAL | CONTINUED : CONTINUED, NOTHING, from.readSlice(length));
             from = last ? null : from;

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.PublishWindow;
 import io.tailrace.protocol.HeapBudgetException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.shareddata.Shareable;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -17,21 +21,9 @@ import org.jspecify.annotations.Nullable;
  * work begins, and releases it when the client has the response. If no memory is free, it waits for some seconds and
  * then gets a retriable error. A request larger than the whole budget waits until it is the only one. Thread-safe.
  */
-public final class HttpMemory {
+public final class HttpMemory implements Shareable {
 
-    /**
-     * The memory budget for responses, shared by the whole process. It is an eighth of the heap, to leave room for logs
-     * and Kafka requests.
-     */
-    private static final HttpMemory OF_THIS_PROCESS =
-            new HttpMemory(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 8), 10_000);
-
-    /**
-     * The memory budget for request bodies. It is separate, so that clients that upload slowly cannot hold up
-     * responses.
-     */
-    private static final HttpMemory FOR_BODIES =
-            new HttpMemory(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16), 10_000);
+    private static final long TIMEOUT_MS = 10_000;
 
     /**
      * A request whose Content-Length has fewer digits than this, so below 100,000 bytes, does not wait for
@@ -55,18 +47,28 @@ public final class HttpMemory {
     /** The time limit for sending a body. A slower client is disconnected, as other requests wait for the memory. */
     private static final long BODY_MS = 120_000;
 
-    private final long capacityBytes;
+    private final MemoryAccount account;
     private final long timeoutMs;
     private final Queue<Share> waiting = new ArrayDeque<>();
     private long usedBytes;
 
-    HttpMemory(long capacityBytes, long timeoutMs) {
-        this.capacityBytes = capacityBytes;
+    HttpMemory(MemoryAccount account, long timeoutMs) {
+        this.account = account;
         this.timeoutMs = timeoutMs;
     }
 
-    public static HttpMemory ofThisProcess() {
-        return OF_THIS_PROCESS;
+    /** Returns the budget for the responses of the node that {@code vertx} runs. */
+    public static HttpMemory of(Vertx vertx) {
+        return of(vertx, MemoryUse.HTTP_RESPONSES);
+    }
+
+    /** Request bodies have their own budget, so that clients that upload slowly cannot hold up responses. */
+    private static HttpMemory of(Vertx vertx, MemoryUse use) {
+        return vertx.sharedData()
+                .<String, HttpMemory>getLocalMap(HttpMemory.class.getName())
+                .computeIfAbsent(
+                        use.name(),
+                        name -> new HttpMemory(GatewayMemory.of(vertx).plan().account(use), TIMEOUT_MS));
     }
 
     /** The memory that is reserved for one request. */
@@ -106,7 +108,7 @@ public final class HttpMemory {
         ctx.request().pause();
         // resume when the response has ended, so that the unread body of a rejected request is discarded
         ctx.addEndHandler(any -> ctx.request().resume());
-        FOR_BODIES
+        of(ctx.vertx(), MemoryUse.HTTP_BODIES)
                 .take(
                         (ContextInternal) ctx.vertx().getOrCreateContext(),
                         Math.clamp(bytes, MIN_BODY_BYTES, maxBytes) * COPIES)
@@ -134,7 +136,7 @@ public final class HttpMemory {
         if (length > FREE_BODY_BYTES && !ctx.response().closed()) {
             long bytes = PublishWindow.heapBytes(1, length);
             GatewayMemory.Reservation memory =
-                    GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.PUBLISHES, "", 0);
+                    GatewayMemory.of(ctx.vertx()).reserve(GatewayMemory.Use.PUBLISHES, "", 0);
             if (!memory.admitsPublish(bytes, 0)) {
                 ctx.fail(new HeapBudgetException());
                 return;
@@ -183,16 +185,19 @@ public final class HttpMemory {
     }
 
     private synchronized void reduce(Share share, long neededBytes) {
-        usedBytes -= Math.max(0, share.bytes - neededBytes);
+        long freedBytes = Math.max(0, share.bytes - neededBytes);
+        usedBytes -= freedBytes;
+        account.add(-freedBytes);
         share.bytes = Math.min(share.bytes, neededBytes);
     }
 
     private synchronized @Nullable Share next() {
         Share first = waiting.peek();
-        if (first == null || usedBytes > 0 && usedBytes + first.bytes > capacityBytes) {
+        if (first == null || usedBytes > 0 && !account.fits(first.bytes)) {
             return null;
         }
         usedBytes += first.bytes;
+        account.add(first.bytes);
         return waiting.remove();
     }
 }

@@ -44,7 +44,7 @@ public final class LargeAnswer {
      * @param heapBytes the estimated heap for building the response
      */
     public static void send(RoutingContext ctx, long heapBytes, String contentType, Supplier<Future<Buffer>> answer) {
-        HttpMemory.ofThisProcess()
+        HttpMemory.of(ctx.vertx())
                 .take((ContextInternal) ctx.vertx().getOrCreateContext(), heapBytes)
                 .compose(share -> make(answer)
                         .onSuccess(body -> share.shrink(body.length()))

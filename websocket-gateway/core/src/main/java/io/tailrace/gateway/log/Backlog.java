@@ -74,10 +74,6 @@ final class Backlog {
     private boolean awake;
 
     /** @param later runs a task on this event loop, after the tasks that are already queued */
-    Backlog(Reading reading, Executor later) {
-        this(reading, later, GatewayMemory.ofThisProcess());
-    }
-
     Backlog(Reading reading, Executor later, GatewayMemory memory) {
         this.memory = memory;
         this.reading = reading;

@@ -7,9 +7,13 @@ import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.gateway.log.KeyLookups.Indexed;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.search.SearchScan;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.log.disk.StorageException;
@@ -82,8 +86,10 @@ final class IndexLane {
     private final IndexFailures failures;
     private final OpenRuns openRuns;
 
-    /** The limit for the buffers of all indexes of this lane. */
-    private final long maxHeapBytes;
+    /** The buffers of all indexes. Each lane has an equal part. */
+    private final MemoryAccount memory;
+
+    private final int lanes;
 
     private final Map<PartitionKey, Follower> open = new ConcurrentHashMap<>();
 
@@ -119,9 +125,10 @@ final class IndexLane {
                 LEAVES_PER_STEP,
                 SearchScan.MAX_RECORD_BYTES,
                 settings.minFreeBytes() + DISK_MARGIN_BYTES);
-        long heapShare = Runtime.getRuntime().maxMemory() / settings.lanes();
-        this.maxHeapBytes = Math.clamp(heapShare / 32, BUFFER_BYTES, 64 << 20);
-        this.openRuns = new OpenRuns(Math.clamp(heapShare >> 21, 16, 256));
+        MemoryPlan plan = GatewayMemory.of(vertx).plan();
+        this.memory = plan.account(MemoryUse.KEY_INDEXES);
+        this.lanes = settings.lanes();
+        this.openRuns = new OpenRuns(Math.clamp((plan.heapBytes() / lanes) >> 21, 16, 256));
     }
 
     Future<Map<PartitionKey, Indexed>> lookUp(Map<PartitionKey, KeyQuery> queries, long maxWaitMs) {
@@ -216,7 +223,7 @@ final class IndexLane {
         open.remove(follower.partition);
         follower.index.closeFiles();
         failures.clear(follower.partition);
-        heapBytes -= follower.index.heapBytes();
+        charge(-follower.index.heapBytes());
         if (isDeleted) {
             directories.delete(directories.of(follower.partition));
         }
@@ -237,6 +244,11 @@ final class IndexLane {
                 follower.reset(log.logStartOffset());
             }
         });
+    }
+
+    private void charge(long change) {
+        heapBytes += change;
+        memory.add(change);
     }
 
     private void readOn() {
@@ -466,9 +478,9 @@ final class IndexLane {
                     failures.clear(partition); // it has written its buffer, or has caught up
                 }
             } finally {
-                heapBytes += index.heapBytes() - before;
+                charge(index.heapBytes() - before);
             }
-            while (heapBytes > maxHeapBytes) {
+            while (heapBytes > Math.clamp(memory.limitBytes() / lanes, BUFFER_BYTES, 64 << 20)) {
                 Collections.max(open.values(), Comparator.comparingLong(it -> it.index.heapBytes()))
                         .flush();
             }
@@ -550,17 +562,17 @@ final class IndexLane {
         }
 
         private void flush() {
-            heapBytes -= index.heapBytes();
+            charge(-index.heapBytes());
             try {
                 index.flush();
                 scheduleMerge();
             } finally {
-                heapBytes += index.heapBytes();
+                charge(index.heapBytes());
             }
         }
 
         private void reset(long offset) {
-            heapBytes -= index.heapBytes();
+            charge(-index.heapBytes());
             onReset();
             index.reset(offset);
         }

@@ -11,6 +11,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.decoding.RegistryLag;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
@@ -26,6 +27,7 @@ import io.tailrace.gateway.wire.Range;
 import io.tailrace.gateway.wire.View;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
+import io.tailrace.log.append.ItemLimit;
 import io.tailrace.log.keys.KeyQuery;
 import io.tailrace.protocol.record.IntactBatches;
 import io.vertx.core.Future;
@@ -77,8 +79,7 @@ public final class LogReads {
      * The largest batch that the gateway reads; a larger one fails the read. A batch must be read whole, and is in
      * memory several times while it is decoded and encoded.
      */
-    private static final long MAX_BATCH_BYTES =
-            Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MAX_BATCH_BYTES = ItemLimit.GATEWAY_BATCH.bytes();
 
     private static final int NO_LEADER_EPOCH = -1;
     private static final int MIN_BYTES = 4096;
@@ -116,14 +117,15 @@ public final class LogReads {
             RecentReads recent,
             MetadataView metadata,
             WorkerExecutor workers,
-            Later later) {
+            Later later,
+            GatewayMemory memory) {
         this.keys = keys;
         this.recent = recent;
         this.later = later;
         this.logs = logs;
         this.metadata = metadata;
         this.workers = workers;
-        this.backlog = new Backlog(this::readTogether, later);
+        this.backlog = new Backlog(this::readTogether, later, memory);
     }
 
     /**

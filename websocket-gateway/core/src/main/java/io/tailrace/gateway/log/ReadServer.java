@@ -4,6 +4,8 @@ package io.tailrace.gateway.log;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.log.ReadMessages.Fetch;
 import io.tailrace.gateway.log.ReadMessages.Follow;
@@ -42,22 +44,19 @@ public final class ReadServer {
     private final ReadSession.Budget budget;
     private final Map<Integer, ReadSession> sessions = new HashMap<>();
 
-    /**
-     * @param logs the shards of this node alone
-     * @param maxBytes the heap for the records of all sessions, and again for their keys
-     */
+    /** @param logs the shards of this node alone */
     public ReadServer(
             LogShards logs,
             RecentReads recent,
             MetadataView metadata,
             WorkerExecutor workers,
             Later loop,
-            long maxBytes) {
+            MemoryPlan memory) {
         this.home = TailHome.of(logs, workers, loop);
         this.recent = recent;
         this.metadata = metadata;
         this.scans = new SharedScans(home);
-        this.budget = new ReadSession.Budget(maxBytes);
+        this.budget = new ReadSession.Budget(memory.account(MemoryUse.PEER_READS), memory.account(MemoryUse.PEER_KEYS));
     }
 
     /** Handles a request. The future never fails. */
@@ -92,7 +91,7 @@ public final class ReadServer {
 
     /** Returns the bytes of the records and keys that all sessions hold. */
     long heldBytes() {
-        return budget.recordBytes + budget.keyBytes;
+        return budget.records().usedBytes() + budget.keys().usedBytes();
     }
 
     private void locate(ReadSession session, Locate task) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.gateway.log.ReadMessages.Request;
 import io.tailrace.gateway.log.ReadMessages.Response;
 import io.tailrace.gateway.log.ReadMessages.Result;
@@ -33,16 +34,8 @@ final class ReadSession {
     /** The number of stalled reads that are repeated at a time. Not all would fit. */
     private static final int RESUMED_READS = 4;
 
-    /** The heap of all sessions. Records and keys each have the limit. */
-    static final class Budget {
-        final long maxBytes;
-        long recordBytes;
-        long keyBytes;
-
-        Budget(long maxBytes) {
-            this.maxBytes = maxBytes;
-        }
-    }
+    /** The heap of all sessions. */
+    record Budget(MemoryAccount records, MemoryAccount keys) {}
 
     private final long id;
     private final Budget budget;
@@ -92,7 +85,8 @@ final class ReadSession {
 
     /** Returns true if another read may be copied. One always may, so that a slow gateway stops no other. */
     boolean hasRoom() {
-        return !closed && (heldBytes == 0 || (heldBytes < MAX_BYTES && budget.recordBytes < budget.maxBytes));
+        return !closed
+                && (heldBytes == 0 || (heldBytes < MAX_BYTES && budget.records().fits(1)));
     }
 
     /** Repeats a read that found no room, once there is some. */
@@ -104,7 +98,7 @@ final class ReadSession {
     void hold(long change) {
         if (!closed) {
             heldBytes += change;
-            budget.recordBytes += change;
+            budget.records().add(change);
             if (change < 0 && !stalled.isEmpty()) {
                 schedule();
             }

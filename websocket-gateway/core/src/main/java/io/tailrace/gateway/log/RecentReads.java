@@ -3,6 +3,7 @@ package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.Excerpt;
@@ -40,22 +41,18 @@ public final class RecentReads {
     private static final long MIN_TOMBSTONE_MS = 30 * MAX_AGE_MS;
 
     private final Function<TopicImage, LogConfig> configs;
-    private final long maxBytes;
+    private final MemoryAccount memory;
 
     /** The excerpts of each partition, by their first offset. They may overlap, and have gaps between them. */
     private final Map<PartitionKey, NavigableMap<Long, Excerpt>> partitions = new HashMap<>();
 
-    private long bytes;
-
-    /** @param configs returns the effective configuration of a topic */
-    public RecentReads(Function<TopicImage, LogConfig> configs) {
-        this(configs, Math.min(Runtime.getRuntime().maxMemory() / 32, 64 << 20));
-    }
-
-    /** @param maxBytes the heap for all excerpts. At this limit, further reads are not kept */
-    RecentReads(Function<TopicImage, LogConfig> configs, long maxBytes) {
+    /**
+     * @param configs returns the effective configuration of a topic
+     * @param memory at its limit, further reads are not kept
+     */
+    public RecentReads(Function<TopicImage, LogConfig> configs, MemoryAccount memory) {
         this.configs = configs;
-        this.maxBytes = maxBytes;
+        this.memory = memory;
     }
 
     /** Returns the excerpt that holds this position, the one that holds the end of that, and so on. */
@@ -101,10 +98,9 @@ public final class RecentReads {
     }
 
     private synchronized boolean add(PartitionKey partition, Excerpt excerpt) {
-        if (bytes + excerpt.heapBytes() > maxBytes || find(partition, excerpt.from()) != null) {
+        if (find(partition, excerpt.from()) != null || !memory.tryAdd(excerpt.heapBytes())) {
             return false;
         }
-        bytes += excerpt.heapBytes();
         excerpt.share();
         partitions
                 .computeIfAbsent(partition, it -> new TreeMap<>())
@@ -114,7 +110,7 @@ public final class RecentReads {
 
     /** An excerpt that another has replaced counts until now, because its timer has kept it in memory. */
     private synchronized void remove(PartitionKey partition, Excerpt excerpt) {
-        bytes -= excerpt.heapBytes();
+        memory.add(-excerpt.heapBytes());
         NavigableMap<Long, Excerpt> excerpts = partitions.get(partition);
         if (excerpts != null && excerpts.remove(excerpt.from().offset(), excerpt) && excerpts.isEmpty()) {
             partitions.remove(partition);

@@ -42,8 +42,7 @@ final class RemoteKeys {
         dropHashes();
         if (next != null) {
             next.add(update.hashes(), update.prefixLengths());
-            if (budget.keyBytes + next.heapBytes() <= budget.maxBytes) {
-                budget.keyBytes += next.heapBytes();
+            if (budget.keys().tryAdd(next.heapBytes())) {
                 hashes = next;
             }
         }
@@ -53,7 +52,7 @@ final class RemoteKeys {
     }
 
     private void dropHashes() {
-        budget.keyBytes -= hashes == null ? 0 : hashes.heapBytes();
+        budget.keys().add(hashes == null ? 0 : -hashes.heapBytes());
         hashes = null;
     }
 

@@ -6,12 +6,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.cluster.bus.LogReplay.ReplayException;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.NewRecord;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
@@ -48,11 +51,8 @@ public final class Revocations {
     /** How long a revocation is kept, which is longer than any token issued before it can live. */
     private static final long RETENTION_MS = SystemTopics.REVOCATIONS_RETENTION_MS;
 
-    /**
-     * The maximum number of revoked users. Further revocations are rejected, because dropping an old one would make its
-     * tokens valid again.
-     */
-    private static final long MAX_USERS = Math.clamp(Runtime.getRuntime().maxMemory() / 4096, 10_000, 1_000_000);
+    /** The estimated heap of a revoked user. */
+    private static final long USER_BYTES = 256;
 
     private static final long PURGE_MS = 60_000;
     private static final int CREATE_TIMEOUT_MS = 30_000;
@@ -72,6 +72,7 @@ public final class Revocations {
 
     private final VertxInternal vertx;
     private final ContextInternal context;
+    private final MemoryAccount memory;
     private final LogShards logs;
     private final MetadataView metadata;
     private final Function<ApiMessage, Future<ApiMessage>> admin;
@@ -98,6 +99,7 @@ public final class Revocations {
     public Revocations(Vertx vertx, LogShards logs, MetadataView metadata, KafkaApis apis, Visitor node) {
         this.vertx = (VertxInternal) vertx;
         this.context = this.vertx.createEventLoopContext();
+        this.memory = GatewayMemory.of(vertx).plan().account(MemoryUse.REVOCATIONS);
         this.logs = logs;
         this.metadata = metadata;
         this.admin = request -> apis.ask(node, CREATE_TOPICS_VERSION, request);
@@ -137,8 +139,9 @@ public final class Revocations {
                 : token;
     }
 
+    /** Returns true if further revocations must be rejected. Dropping an old one would make its tokens valid again. */
     public boolean isFull() {
-        return revokedAtMs.size() >= MAX_USERS;
+        return !memory.fits(USER_BYTES);
     }
 
     /** @param listener runs on any thread after new revocations */
@@ -261,6 +264,7 @@ public final class Revocations {
                         () -> {
                             replay.onReply(reply, this::apply);
                             purge();
+                            memory.set(USER_BYTES * revokedAtMs.size());
                             return replay.isLoaded();
                         },
                         false))

@@ -62,7 +62,7 @@ final class Tail {
     boolean attach(Position at) {
         boolean isAttached = reader.attach(this, at);
         if (isAttached) {
-            GatewayMemory.ofThisProcess().add(GatewayMemory.Use.SUBSCRIPTIONS, HEAP_BYTES);
+            topic.memory().add(GatewayMemory.Use.SUBSCRIPTIONS, HEAP_BYTES);
         }
         return isAttached;
     }
@@ -215,7 +215,7 @@ final class Tail {
     private void closeIfEmpty() {
         if (members == 0 && serving == null && !closed) {
             closed = true;
-            GatewayMemory.ofThisProcess().add(GatewayMemory.Use.SUBSCRIPTIONS, -HEAP_BYTES);
+            topic.memory().add(GatewayMemory.Use.SUBSCRIPTIONS, -HEAP_BYTES);
             topic.onClosed(partition);
             reader.detach(this);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.WorkerExecutor;
 import java.util.HashMap;
@@ -12,6 +13,7 @@ public final class Tails {
 
     private final TailReaders readers;
     private final Later later;
+    private final GatewayMemory memory;
     private final int loop;
     private final Map<Uuid, TopicTails> topics = new HashMap<>();
 
@@ -19,13 +21,14 @@ public final class Tails {
      * @param readers the node's readers, some of which may run on this event loop
      * @param workers the threads that decode records
      */
-    public Tails(TailReaders readers, LogShards logs, WorkerExecutor workers, Later later) {
-        this(readers, TailHome.of(logs, workers, later), later);
+    public Tails(TailReaders readers, LogShards logs, WorkerExecutor workers, Later later, GatewayMemory memory) {
+        this(readers, TailHome.of(logs, workers, later), later, memory);
     }
 
-    Tails(TailReaders readers, TailHome home, Later later) {
+    Tails(TailReaders readers, TailHome home, Later later, GatewayMemory memory) {
         this.readers = readers;
         this.later = later;
+        this.memory = memory;
         this.loop = readers.open(home);
     }
 
@@ -35,7 +38,7 @@ public final class Tails {
     }
 
     private TopicTails open(Uuid topicId) {
-        return new TopicTails(readers, readers.acquire(topicId), loop, later, () -> {
+        return new TopicTails(readers, readers.acquire(topicId), loop, later, memory, () -> {
             topics.remove(topicId);
             readers.release(topicId);
         });

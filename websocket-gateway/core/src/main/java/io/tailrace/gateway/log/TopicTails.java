@@ -3,6 +3,7 @@ package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.log.FollowedTopic.Version;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.View;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ final class TopicTails {
     private final FollowedTopic followed;
     private final int loop;
     private final Later later;
+    private final GatewayMemory memory;
     private final Runnable onEmpty;
     private final Map<Integer, Tail> tails = new HashMap<>();
 
@@ -29,16 +31,27 @@ final class TopicTails {
     private volatile Version newest = new Version(0, 0);
     private long registrations;
 
-    TopicTails(TailReaders readers, FollowedTopic followed, int loop, Later later, Runnable onEmpty) {
+    TopicTails(
+            TailReaders readers,
+            FollowedTopic followed,
+            int loop,
+            Later later,
+            GatewayMemory memory,
+            Runnable onEmpty) {
         this.readers = readers;
         this.followed = followed;
         this.loop = loop;
         this.later = later;
+        this.memory = memory;
         this.onEmpty = onEmpty;
     }
 
     int loop() {
         return loop;
+    }
+
+    GatewayMemory memory() {
+        return memory;
     }
 
     Later later() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
@@ -15,9 +16,9 @@ public final class WorkerLanes {
     private WorkerLanes() {}
 
     /** Returns one for every two cores, as far as the heap has 128 MiB for each. */
-    public static int countForThisProcess() {
+    public static int count(MemoryPlan plan) {
         Runtime runtime = Runtime.getRuntime();
-        return Math.clamp(runtime.maxMemory() >> 27, 1, Math.max(1, runtime.availableProcessors() / 2));
+        return Math.clamp(plan.heapBytes() >> 27, 1, Math.max(1, runtime.availableProcessors() / 2));
     }
 
     public static List<ContextInternal> create(Vertx vertx, String name, int count) {

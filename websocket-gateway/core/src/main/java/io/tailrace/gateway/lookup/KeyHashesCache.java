@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.lookup;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -17,11 +18,17 @@ final class KeyHashesCache {
 
     private final SequencedSet<Sent> sent = new LinkedHashSet<>();
     private final SequencedMap<Long, KeyHashes> received = new LinkedHashMap<>(16, 0.75f, true);
-    private final long maxBytes;
-    private long heapBytes;
+    private final MemoryAccount memory;
 
-    KeyHashesCache(long maxBytes) {
-        this.maxBytes = maxBytes;
+    KeyHashesCache(MemoryAccount memory) {
+        this.memory = memory;
+        memory.onExcess(this::shrink);
+    }
+
+    private synchronized void shrink() {
+        while (memory.isOverLimit() && !received.isEmpty()) {
+            memory.add(-received.pollFirstEntry().getValue().heapBytes());
+        }
     }
 
     /** Replaces the sets that the node was sent before by references. */
@@ -45,11 +52,9 @@ final class KeyHashesCache {
                 return null;
             }
             if (set.id() != 0 && received.put(set.id(), whole) == null) {
-                heapBytes += whole.heapBytes();
+                memory.add(whole.heapBytes());
             }
-            while (heapBytes > maxBytes) {
-                heapBytes -= received.pollFirstEntry().getValue().heapBytes();
-            }
+            shrink();
             result.add(whole);
         }
         return result;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.lookup;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.log.LogShards;
@@ -18,7 +19,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
@@ -45,7 +45,7 @@ final class LatestSearch {
     private final LogShards logs;
     private final KeyLookups indexes;
     private final Turns turns;
-    private final AtomicLong freeBytes;
+    private final MemoryAccount memory;
     private final FindLatest call;
     private final List<KeyHashes> selected;
     private final Set<ByteBuffer> missingKeys;
@@ -62,12 +62,12 @@ final class LatestSearch {
     private boolean usesIndex;
     private int minHits = 1;
 
-    /** @param freeBytes the heap that is left for all searches of the node */
-    LatestSearch(LogShards logs, KeyLookups indexes, Turns turns, AtomicLong freeBytes, FindLatest call) {
+    /** @param memory the heap for all searches of the node */
+    LatestSearch(LogShards logs, KeyLookups indexes, Turns turns, MemoryAccount memory, FindLatest call) {
         this.logs = logs;
         this.indexes = indexes;
         this.turns = turns;
-        this.freeBytes = freeBytes;
+        this.memory = memory;
         this.call = call;
         this.from = call.from();
         this.until = call.until();
@@ -90,7 +90,7 @@ final class LatestSearch {
                         until,
                         logEnd,
                         history))
-                .andThen(done -> freeBytes.addAndGet(heapBytes));
+                .andThen(done -> memory.add(-heapBytes));
     }
 
     /** Chains no futures, because a long search would overflow the stack when they complete. */
@@ -117,7 +117,7 @@ final class LatestSearch {
     }
 
     private boolean isFull() {
-        return lastOffsets.size() >= MAX_KEYS || (heapBytes > GUARANTEED_BYTES && freeBytes.get() < 0);
+        return lastOffsets.size() >= MAX_KEYS || (heapBytes > GUARANTEED_BYTES && memory.isOverLimit());
     }
 
     private Future<Void> followIndex() {
@@ -154,7 +154,7 @@ final class LatestSearch {
 
     private Future<Void> scanAnew() {
         lastOffsets.clear();
-        freeBytes.addAndGet(heapBytes);
+        memory.add(-heapBytes);
         heapBytes = 0;
         return scan();
     }
@@ -194,7 +194,7 @@ final class LatestSearch {
             if (lastOffsets.size() > before) {
                 missingKeys.remove(key);
                 heapBytes += ENTRY_BYTES + record.keySize();
-                freeBytes.addAndGet(-ENTRY_BYTES - record.keySize());
+                memory.add((long) ENTRY_BYTES + record.keySize());
             }
         }
         return true;

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.lookup.LookupCall.Failed;
 import io.tailrace.gateway.lookup.LookupCall.Find;
@@ -37,7 +38,7 @@ public final class LookupServer {
     private final ReplicaIndexes indexes;
     private final LookupWorkers workers;
     private final KeyHashesCache keySets;
-    private long freeBytes;
+    private final MemoryAccount memory;
 
     LookupServer(
             ContextInternal context,
@@ -45,13 +46,13 @@ public final class LookupServer {
             ReplicaIndexes indexes,
             LookupWorkers workers,
             KeyHashesCache keySets,
-            long maxBytes) {
+            MemoryAccount memory) {
         this.context = context;
         this.own = own;
         this.indexes = indexes;
         this.workers = workers;
         this.keySets = keySets;
-        this.freeBytes = maxBytes;
+        this.memory = memory;
     }
 
     /** Returns the context on which {@link #answer} must be called. */
@@ -116,12 +117,12 @@ public final class LookupServer {
     }
 
     private Future<LookupCall> admit(long bytes, Supplier<Future<? extends LookupCall>> work) {
-        if (freeBytes <= 0) {
+        if (!memory.fits(1)) {
             return Future.failedFuture(Errors.THROTTLING_QUOTA_EXCEEDED.exception("too many look-ups are waiting"));
         }
         Future<? extends LookupCall> response = work.get();
-        freeBytes -= REQUEST_BYTES + bytes;
-        return response.andThen(done -> freeBytes += REQUEST_BYTES + bytes).map(LookupCall.class::cast);
+        memory.add(REQUEST_BYTES + bytes);
+        return response.andThen(done -> memory.add(-REQUEST_BYTES - bytes)).map(LookupCall.class::cast);
     }
 
     private static long heapBytes(List<ByteBuffer> keys) {

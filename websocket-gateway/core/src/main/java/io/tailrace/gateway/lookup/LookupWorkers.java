@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.lookup;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.WorkerLanes;
@@ -44,13 +45,13 @@ final class LookupWorkers {
     private final KeyLookups indexes;
     private final List<Lane> lanes;
     private final AtomicLong calls = new AtomicLong();
-    private final AtomicLong freeSearchBytes;
+    private final MemoryAccount searches;
 
-    LookupWorkers(Vertx vertx, Lookups.Dependencies deps, KeyLookups indexes, int laneCount, long searchBytes) {
+    LookupWorkers(Vertx vertx, Lookups.Dependencies deps, KeyLookups indexes, int laneCount, MemoryAccount searches) {
         this.vertx = (VertxInternal) vertx;
         this.deps = deps;
         this.indexes = indexes;
-        this.freeSearchBytes = new AtomicLong(searchBytes);
+        this.searches = searches;
         this.lanes = WorkerLanes.create(vertx, "tailrace-lookups", laneCount).stream()
                 .map(context -> new Lane(context, new Turns(context, MAX_WALKS_PER_LANE), new HashMap<>()))
                 .toList();
@@ -59,7 +60,7 @@ final class LookupWorkers {
     Future<Latest> findLatest(FindLatest call) {
         return onLane(
                 calls.incrementAndGet(),
-                lane -> new LatestSearch(deps.logs(), indexes, lane.turns, freeSearchBytes, call).run());
+                lane -> new LatestSearch(deps.logs(), indexes, lane.turns, searches, call).run());
     }
 
     Future<Selected> select(Select call) {

@@ -2,6 +2,8 @@
 package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -60,16 +62,16 @@ public final class Lookups implements KeyLookups {
     private final LookupServer server;
     private final Map<PartitionKey, String> remoteProblems = new ConcurrentHashMap<>();
 
-    /** @param maxBytes the heap for waiting requests, for running searches, and for the keys that other nodes follow */
-    public Lookups(Vertx vertx, Dependencies deps, int lanes, long maxBytes) {
+    public Lookups(Vertx vertx, Dependencies deps, int lanes, MemoryPlan memory) {
         ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
         this.nodeId = deps.nodeId;
         this.metadata = deps.metadata;
         this.peers = deps.peers;
         this.indexes = new ReplicaIndexes(vertx, deps, context);
-        this.workers = new LookupWorkers(vertx, deps, indexes, lanes, maxBytes / 2);
-        this.keySets = new KeyHashesCache(maxBytes / 8);
-        this.server = new LookupServer(context, deps.indexes, indexes, workers, keySets, maxBytes / 8 * 3);
+        this.workers = new LookupWorkers(vertx, deps, indexes, lanes, memory.account(MemoryUse.KEY_SEARCHES));
+        this.keySets = new KeyHashesCache(memory.account(MemoryUse.KEY_SETS));
+        this.server = new LookupServer(
+                context, deps.indexes, indexes, workers, keySets, memory.account(MemoryUse.PEER_LOOKUPS));
     }
 
     /** Returns the handler for the requests of other nodes. */

@@ -204,7 +204,7 @@ public final class History {
 
     /** Reserves memory for a search, and keeps waiting for it as long as the client is connected. */
     private Future<HttpMemory.Share> reserve(Request request) {
-        return HttpMemory.ofThisProcess()
+        return HttpMemory.of(context.owner())
                 .take(context, request.isWanted().getAsBoolean() ? MEMORY.heapBytes() : 0)
                 .recover(noRoom -> reserve(request));
     }

@@ -57,7 +57,7 @@ public final class PingTimer {
 
     /** Returns true if a new long-lived connection must be refused, by this loop's limit or the node's memory budget. */
     public boolean isFull() {
-        return size() >= most || !GatewayMemory.ofThisProcess().admitsClient();
+        return size() >= most || !GatewayMemory.of(vertx).admitsClient();
     }
 
     private Set<KeepAliveConnection> round(KeepAliveConnection connection) {

@@ -2,6 +2,12 @@
 package io.tailrace.gateway.memory;
 
 import io.netty.util.internal.PlatformDependent;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
+import io.vertx.core.Vertx;
+import io.vertx.core.shareddata.LocalMap;
+import io.vertx.core.shareddata.Shareable;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,18 +19,18 @@ import org.jspecify.annotations.Nullable;
  * The memory budget of the gateway, for all event loops and transports.
  *
  * <p><i>State</i> lasts as long as its client stays, so only refusals can limit it. It may take three quarters of the
- * budget. <i>Buffers</i> get the rest, so a node that refuses new clients still serves the others.
+ * budget. <i>Buffers</i> get the rest, so a node that refuses new clients still serves the others. Both limits
+ * fall while other uses of the {@link MemoryPlan} need the heap.
  *
  * <p>Thread-safe. A check and its charge are not atomic, so each thread can exceed a limit by one charge.
  */
-public final class GatewayMemory {
+public final class GatewayMemory implements Shareable {
 
     /** The error text for a client that is refused. */
     public static final String FULL =
             "this node has no memory for more clients, or for more of this user; retry later, or at another node";
 
-    private static final GatewayMemory OF_THIS_PROCESS =
-            new GatewayMemory(Runtime.getRuntime().maxMemory() / 2, PlatformDependent.maxDirectMemory());
+    private static final String KEY = "memory";
 
     /** New clients are refused from this share of the state's limit on, so that admitted ones can still subscribe. */
     private static final double ADMISSION_SHARE = 0.9;
@@ -61,6 +67,10 @@ public final class GatewayMemory {
         CLOSE_QUEUEING
     }
 
+    private final MemoryPlan plan;
+    private final MemoryAccount state;
+    private final MemoryAccount buffers;
+    private final HeldRecords held = new HeldRecords(this);
     private final long limitBytes;
     private final long maxDirectBytes;
     private final AtomicLongArray used = new AtomicLongArray(Use.values().length);
@@ -69,14 +79,61 @@ public final class GatewayMemory {
     private final AtomicLong refusals = new AtomicLong();
     private final AtomicLong evictions = new AtomicLong();
 
-    public GatewayMemory(long limitBytes, long maxDirectBytes) {
-        this.limitBytes = limitBytes;
+    public GatewayMemory(MemoryPlan plan, long maxDirectBytes) {
+        this.plan = plan;
+        this.state = plan.account(MemoryUse.BROWSERS);
+        this.buffers = plan.account(MemoryUse.DELIVERIES);
+        this.limitBytes = state.maxBytes() / 3 * 4;
         this.maxDirectBytes = maxDirectBytes;
     }
 
-    /** Returns the budget of this process, which is half of its heap. */
-    public static GatewayMemory ofThisProcess() {
-        return OF_THIS_PROCESS;
+    /**
+     * Creates the budget of the node that {@code vertx} runs.
+     *
+     * @throws IllegalStateException if a part of the node already uses another budget
+     */
+    public static GatewayMemory attach(Vertx vertx, MemoryPlan plan) {
+        GatewayMemory memory = new GatewayMemory(plan, PlatformDependent.maxDirectMemory());
+        if (map(vertx).putIfAbsent(KEY, memory) != null) {
+            throw new IllegalStateException("this Vert.x instance already has a memory plan");
+        }
+        return memory;
+    }
+
+    /** Returns the budget of the node that {@code vertx} runs, or a default budget if it runs no whole node. */
+    public static GatewayMemory of(Vertx vertx) {
+        return map(vertx)
+                .computeIfAbsent(
+                        KEY,
+                        key -> new GatewayMemory(
+                                new MemoryPlan(MemoryPlan.DEFAULT_HEAP_BYTES), PlatformDependent.maxDirectMemory()));
+    }
+
+    private static LocalMap<String, GatewayMemory> map(Vertx vertx) {
+        return vertx.sharedData().getLocalMap(GatewayMemory.class.getName());
+    }
+
+    public MemoryPlan plan() {
+        return plan;
+    }
+
+    public HeldRecords held() {
+        return held;
+    }
+
+    /** Returns the part of the state that live tables may take. */
+    public long maxTableBytes() {
+        return limitBytes / 2;
+    }
+
+    /** Returns the part of the state that this node's presence members may take. */
+    public long maxPresenceBytes() {
+        return Math.max(8L << 20, limitBytes / 4);
+    }
+
+    /** Returns the maximum number of publish sessions. They outlast their connections, and could otherwise fill the budget. */
+    public long maxSessions() {
+        return Math.max(20_000, limitBytes / 4_096);
     }
 
     /** Returns the estimated heap of a subscription to this many partitions, without its filter. */
@@ -155,6 +212,7 @@ public final class GatewayMemory {
     /** Charges memory without a check, or releases it if {@code change} is negative. */
     public void add(Use use, long change) {
         used.addAndGet(use.ordinal(), change);
+        (use == Use.READS || use == Use.QUEUES ? buffers : state).add(change);
     }
 
     /**
@@ -223,11 +281,12 @@ public final class GatewayMemory {
     }
 
     private long bufferLimitBytes() {
-        return Math.min(maxDirectBytes / 4, Math.clamp(limitBytes - stateBytes(), limitBytes / 4, limitBytes / 2));
+        long ownBytes = Math.max(limitBytes - stateBytes(), limitBytes / 4);
+        return Math.min(maxDirectBytes / 4, Math.min(ownBytes, buffers.limitBytes()));
     }
 
     private long stateLimitBytes() {
-        return limitBytes / 4 * 3;
+        return state.limitBytes();
     }
 
     private long admissionBytes() {
@@ -235,11 +294,7 @@ public final class GatewayMemory {
     }
 
     public long stateBytes() {
-        return usedBytes(Use.CONNECTIONS)
-                + usedBytes(Use.SUBSCRIPTIONS)
-                + usedBytes(Use.TABLES)
-                + usedBytes(Use.PRESENCE)
-                + usedBytes(Use.PUBLISHES);
+        return state.usedBytes();
     }
 
     public long usedBytes(Use use) {

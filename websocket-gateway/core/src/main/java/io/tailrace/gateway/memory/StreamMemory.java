@@ -24,7 +24,7 @@ public final class StreamMemory implements SendQueue.Client {
 
     private static final int MAX_UNSENT_BYTES = 256 * 1024;
 
-    private final GatewayMemory memory = GatewayMemory.ofThisProcess();
+    private final GatewayMemory memory;
     private final HttpServerRequest request;
     private final ContextInternal context;
     private final Reservation reservation;
@@ -36,6 +36,7 @@ public final class StreamMemory implements SendQueue.Client {
     private boolean isAborted;
 
     private StreamMemory(HttpServerRequest request, ContextInternal context, Reservation reservation) {
+        this.memory = GatewayMemory.of(context.owner());
         this.request = request;
         this.context = context;
         this.reservation = reservation;
@@ -48,14 +49,14 @@ public final class StreamMemory implements SendQueue.Client {
      * @param user the end user; empty for none
      */
     public static @Nullable StreamMemory tryOpen(HttpServerRequest request, ContextInternal context, String user) {
-        Reservation reservation = GatewayMemory.ofThisProcess().tryReserve(Use.CONNECTIONS, user, STREAM_BYTES);
+        Reservation reservation = GatewayMemory.of(context.owner()).tryReserve(Use.CONNECTIONS, user, STREAM_BYTES);
         return reservation == null ? null : new StreamMemory(request, context, reservation);
     }
 
     /** Like {@link #tryOpen}, for a response that cannot be refused. */
     public static StreamMemory open(HttpServerRequest request, ContextInternal context) {
         return new StreamMemory(
-                request, context, GatewayMemory.ofThisProcess().reserve(Use.CONNECTIONS, "", STREAM_BYTES));
+                request, context, GatewayMemory.of(context.owner()).reserve(Use.CONNECTIONS, "", STREAM_BYTES));
     }
 
     /** Also charges this much state of the stream's owner, until {@link #close}. */

@@ -46,10 +46,6 @@ public final class Presence implements Shareable {
     private static final int MAX_RETAINED_BYTES = 1 << 20;
     private static final int RETAINED_BYTES = 1_000;
 
-    /** The limit for this node's members. The copies of other nodes' members may always take as much again. */
-    private static final long MAX_HEAP_BYTES =
-            Math.max(8L << 20, Runtime.getRuntime().maxMemory() / 8);
-
     /** Further copies are kept up to this use of the gateway's budget, so new clients are refused first. */
     private static final double MAX_UTILIZATION = 1.1;
 
@@ -60,7 +56,8 @@ public final class Presence implements Shareable {
     private final RoomWatchers watchers;
     private final Signals signals;
     private final AtomicBoolean isImageDue = new AtomicBoolean();
-    private final Reservation memory = GatewayMemory.ofThisProcess().reserve(Use.PRESENCE, "", 0);
+    private final GatewayMemory budget;
+    private final Reservation memory;
     private volatile long memberBytes;
     private volatile boolean isClosed;
     private long retainedBytes;
@@ -69,16 +66,15 @@ public final class Presence implements Shareable {
 
     /** A field, because Vert.x refers to its close hooks weakly. */
     private final Closeable closeHook = done -> {
-        isClosed = true;
-        synchronized (memory) {
-            memory.close();
-        }
+        close();
         done.succeed();
     };
 
     private Presence(Vertx vertx, int nodeId, MetadataView metadata) {
         this.vertx = (VertxInternal) vertx;
         this.metadata = metadata;
+        this.budget = GatewayMemory.of(vertx);
+        this.memory = budget.reserve(Use.PRESENCE, "", 0);
         this.context = this.vertx.createEventLoopContext();
         this.rooms = new Rooms(nodeId, new BusHost());
         this.watchers = new RoomWatchers(vertx, rooms);
@@ -99,13 +95,20 @@ public final class Presence implements Shareable {
                 .computeIfAbsent(nodeId, it -> new Presence(vertx, nodeId, metadata));
     }
 
+    private void close() {
+        isClosed = true;
+        synchronized (memory) {
+            memory.close();
+        }
+    }
+
     public Signals signals() {
         return signals;
     }
 
     /** Returns true if this node's members have reached their memory limit, so that no further one may be added. */
     public boolean isFull() {
-        return memberBytes > MAX_HEAP_BYTES;
+        return memberBytes > budget.maxPresenceBytes();
     }
 
     /** Adds a member. Each call needs a matching {@link #leave}. */
@@ -152,9 +155,7 @@ public final class Presence implements Shareable {
 
     private void retain(Room room, Detail detail) {
         int bytes = RETAINED_BYTES + room.keyBytes();
-        if (retainedBytes < MAX_RETAINED_BYTES
-                && !isClosed
-                && !GatewayMemory.ofThisProcess().isFull()) {
+        if (retainedBytes < MAX_RETAINED_BYTES && !isClosed && !budget.isFull()) {
             retainedBytes += bytes;
             watchers.retain(room, detail);
             vertx.setTimer(RETAIN_MS, due -> {
@@ -264,7 +265,8 @@ public final class Presence implements Shareable {
 
         @Override
         public boolean fits(long bytes) {
-            return bytes < MAX_HEAP_BYTES || GatewayMemory.ofThisProcess().utilization() < MAX_UTILIZATION;
+            // The copies of other nodes' members may always take as much as this node's own.
+            return bytes < budget.maxPresenceBytes() || budget.utilization() < MAX_UTILIZATION;
         }
 
         @Override

@@ -14,10 +14,6 @@ public final class PublishSessions {
 
     private static final long SWEEP_MS = 10_000;
 
-    /** The maximum number of sessions on a node. They outlast their connections, and could otherwise fill its memory budget. */
-    private static final long MAX_SESSIONS =
-            Math.max(20_000, Runtime.getRuntime().maxMemory() / 8_192);
-
     private static final int MAX_SESSIONS_OF_USER = 1_000;
 
     /**
@@ -35,6 +31,7 @@ public final class PublishSessions {
 
     private final Map<String, Usage> byOwner = new HashMap<>();
     private final Limits limits;
+    private final long maxSessions;
     private final Map<String, Kept> sessions = new HashMap<>();
     private long sweptMs;
     private int restoredLanes;
@@ -61,7 +58,8 @@ public final class PublishSessions {
      */
     public record Entered(PublishSession session, boolean resumed) {}
 
-    public PublishSessions(Limits limits) {
+    public PublishSessions(Limits limits, long maxSessions) {
+        this.maxSessions = maxSessions;
         this.limits = limits;
     }
 
@@ -90,7 +88,7 @@ public final class PublishSessions {
         boolean begunElsewhere =
                 isVerified && named.producerId() >= 0 && named.receipts().size() <= PublishSession.MAX_LANES;
         int laneCount = begunElsewhere ? named.receipts().size() : 0;
-        if (sessions.size() >= MAX_SESSIONS || restoredLanes + laneCount > MAX_RESTORED_LANES) {
+        if (sessions.size() >= maxSessions || restoredLanes + laneCount > MAX_RESTORED_LANES) {
             return Optional.empty();
         }
         Usage used = byOwner.getOrDefault(owner, Usage.NONE);

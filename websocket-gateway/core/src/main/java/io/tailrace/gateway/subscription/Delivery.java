@@ -14,9 +14,9 @@ public interface Delivery {
     int KEY_BYTES = 200;
 
     /** Reserves the memory of a subscription, or returns null if the node or the user has none left. */
-    static GatewayMemory.@Nullable Reservation tryReserve(Visitor visitor, Filter filter, int partitions) {
-        return GatewayMemory.ofThisProcess()
-                .tryReserve(GatewayMemory.Use.SUBSCRIPTIONS, visitor.endUser(), heapBytes(filter, partitions));
+    static GatewayMemory.@Nullable Reservation tryReserve(
+            GatewayMemory memory, Visitor visitor, Filter filter, int partitions) {
+        return memory.tryReserve(GatewayMemory.Use.SUBSCRIPTIONS, visitor.endUser(), heapBytes(filter, partitions));
     }
 
     static long heapBytes(Filter filter, int partitions) {

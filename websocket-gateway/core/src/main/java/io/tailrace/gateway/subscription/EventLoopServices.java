@@ -6,12 +6,14 @@ import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
 import io.tailrace.gateway.lookup.LogSearch;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.table.Tables;
 import io.vertx.core.Vertx;
 
 /** The services that the subscriptions and publishers of one event loop share. */
 public record EventLoopServices(
         Vertx vertx,
+        GatewayMemory memory,
         LogReads reads,
         LogSearch search,
         Tails tails,

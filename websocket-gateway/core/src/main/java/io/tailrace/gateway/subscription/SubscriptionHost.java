@@ -7,6 +7,7 @@ import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.Membership;
 import io.tailrace.gateway.log.TailMember;
 import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.memory.HeldRecords;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
@@ -324,7 +325,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
         if (outlet.isFull()) {
             return true;
         }
-        boolean isShort = HeldRecords.OF_THIS_PROCESS.isShort();
+        boolean isShort = loop.memory().held().isShort();
         if (isShort && !waitsForMemory && !left) {
             waitsForMemory = true;
             loop.vertx().setTimer(SHORTAGE_MS, due -> {
@@ -340,12 +341,12 @@ public final class SubscriptionHost implements TailMember, Delivery {
             held = new ArrayList<>(1);
         }
         held.add(records);
-        HeldRecords.OF_THIS_PROCESS.hold(records);
+        loop.memory().held().hold(records);
     }
 
     private void releaseHeld() {
         if (held != null) {
-            held.forEach(HeldRecords.OF_THIS_PROCESS::release);
+            held.forEach(loop.memory().held()::release);
             held = null;
         }
     }

@@ -130,7 +130,7 @@ public final class TableSubscription implements Delivery {
             return false;
         }
         releaseHeld();
-        if (HeldRecords.OF_THIS_PROCESS.isShort()) {
+        if (loop.memory().held().isShort()) {
             pause(SHORTAGE_MS);
             return false;
         }
@@ -146,7 +146,7 @@ public final class TableSubscription implements Delivery {
         }
         if (output.isFull()) {
             held = page.body();
-            HeldRecords.OF_THIS_PROCESS.hold(page.body());
+            loop.memory().held().hold(page.body());
         }
         if (params.everyMs > 0 && page.endsRound()) {
             pause(params.everyMs);
@@ -163,7 +163,7 @@ public final class TableSubscription implements Delivery {
 
     private void releaseHeld() {
         if (held != null) {
-            HeldRecords.OF_THIS_PROCESS.release(held);
+            loop.memory().held().release(held);
             held = null;
         }
     }

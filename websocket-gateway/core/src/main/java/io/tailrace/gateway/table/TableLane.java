@@ -66,8 +66,7 @@ final class TableLane {
     private final Map<Table.Source, TableHost> hosts = new ConcurrentHashMap<>();
     private final Map<Table.Source, Long> oversizedUntilMs = new HashMap<>();
     private final AtomicBoolean isUpdateQueued = new AtomicBoolean();
-    private final GatewayMemory.Reservation reservation =
-            GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.TABLES, "", 0);
+    private final GatewayMemory.Reservation reservation;
     private long reportedRowBytes;
     private volatile boolean isTicking;
     private volatile boolean wasUsed;
@@ -77,6 +76,7 @@ final class TableLane {
         this.node = node;
         this.context = context;
         this.deps = deps;
+        this.reservation = GatewayMemory.of(context.owner()).reserve(GatewayMemory.Use.TABLES, "", 0);
         this.metadata = deps.metadata();
         this.catchUps = newTurns(MAX_READS_IN_FLIGHT);
         this.loads = newTurns(MAX_READS_IN_FLIGHT);
@@ -256,7 +256,7 @@ final class TableLane {
         }
         pages.clear();
         long nowMs = SteadyClock.nowMs();
-        long unusedSinceMs = GatewayMemory.ofThisProcess().isFull() ? nowMs : nowMs - IDLE_MS;
+        long unusedSinceMs = GatewayMemory.of(context.owner()).isFull() ? nowMs : nowMs - IDLE_MS;
         List.copyOf(hosts.values()).forEach(host -> dropUnused(host, unusedSinceMs));
         List.copyOf(hosts.values()).forEach(host -> host.tick(nowMs));
         enforceLimits();

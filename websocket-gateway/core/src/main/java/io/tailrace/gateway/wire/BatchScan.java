@@ -3,6 +3,7 @@ package io.tailrace.gateway.wire;
 
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
+import io.tailrace.log.append.ItemLimit;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.record.RecordView;
 import io.tailrace.protocol.record.SnappyBlocks;
@@ -36,7 +37,7 @@ public final class BatchScan {
      * The maximum size of a decompressed record; a larger one is skipped with the rest of its batch. It is a small
      * fraction of the heap, because several records are in memory at a time, each in several encodings.
      */
-    public static final int MAX_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
+    public static final int MAX_RECORD_BYTES = ItemLimit.GATEWAY_RECORD.bytes();
 
     private final BufferSupplier buffers = BufferSupplier.create();
     private final FramedRecord.Wrapper frames = new FramedRecord.Wrapper();

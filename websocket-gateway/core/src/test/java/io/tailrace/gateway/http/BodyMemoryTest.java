@@ -4,6 +4,7 @@ package io.tailrace.gateway.http;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import java.net.Socket;
@@ -43,7 +44,7 @@ final class BodyMemoryTest {
                 .actualPort();
 
         // Each request reserves 12 MiB, of a sixteenth of the heap.
-        for (long i = Runtime.getRuntime().maxMemory() / 16 / (12 << 20); i >= 0; i--) {
+        for (long i = GatewayMemory.of(vertx).plan().heapBytes() / 16 / (12 << 20); i >= 0; i--) {
             try (Socket socket = new Socket("127.0.0.1", port)) {
                 sendHead(socket, "/leaves");
                 steps.acquire();

@@ -4,6 +4,7 @@ package io.tailrace.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.protocol.HeapBudgetException;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
@@ -24,7 +25,7 @@ final class HttpMemoryTest {
     @Test
     void aRequestThatHasTimedOutHoldsUpNoOther() {
         ContextInternal context = (ContextInternal) vertx.getOrCreateContext();
-        HttpMemory memory = new HttpMemory(100, 50);
+        HttpMemory memory = new HttpMemory(MemoryAccount.fixed(100), 50);
         memory.take(context, 60).await();
 
         assertThatThrownBy(() -> memory.take(context, 50).await()).isInstanceOf(HeapBudgetException.class);

@@ -4,6 +4,7 @@ package io.tailrace.gateway.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
@@ -35,7 +36,7 @@ final class BacklogTest {
 
     private final Deque<Runnable> loop = new ArrayDeque<>();
     private final List<Asked> asked = new ArrayList<>();
-    private final GatewayMemory memory = new GatewayMemory(1L << 30, 1L << 30);
+    private final GatewayMemory memory = new GatewayMemory(new MemoryPlan(2L << 30), 1L << 30);
     private final Backlog backlog = new Backlog(this::ask, loop::add, memory);
     private int reads;
     private int most;

@@ -8,10 +8,13 @@ import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Position;
@@ -274,7 +277,14 @@ final class RecentReadsTest {
                 timers.add(task);
             }
         };
-        return new LogReads(log, null, new RecentReads(topic -> config, maxBytes), log, inline, later);
+        return new LogReads(
+                log,
+                null,
+                new RecentReads(topic -> config, MemoryAccount.fixed(maxBytes)),
+                log,
+                inline,
+                later,
+                new GatewayMemory(new MemoryPlan(2L << 30), 1L << 30));
     }
 
     private static long baseOffset(MemoryRecords batch) {

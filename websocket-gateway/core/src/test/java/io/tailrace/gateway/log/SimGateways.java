@@ -6,6 +6,8 @@ import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -43,7 +45,7 @@ final class SimGateways implements MetadataView {
     final List<SimPartition> partitions = new ArrayList<>();
     final List<EventLoopServices> services = new ArrayList<>();
     final List<SimLoops.Loop> loops = new ArrayList<>();
-    final GatewayMemory memory = new GatewayMemory(1L << 30, 1L << 30);
+    final GatewayMemory memory = new GatewayMemory(new MemoryPlan(2L << 30), 1L << 30);
     final ReadServer server;
     long receivedBytes;
     long mostHeldBytes;
@@ -85,24 +87,32 @@ final class SimGateways implements MetadataView {
                 none.features(),
                 none.nextProducerId(),
                 none.access());
-        server = new ReadServer(new Logs(serverLoop, null), recentReads(), this, serverLoop, serverLoop, serverBytes);
+        server = new ReadServer(
+                new Logs(serverLoop, null),
+                recentReads(),
+                this,
+                serverLoop,
+                serverLoop,
+                new MemoryPlan(32 * serverBytes));
         EndUsers users = new EndUsers(null, null, null, new Audience(vertx, 1, this));
         for (int node = 0; node < GATEWAYS; node++) {
             SimLoops.Loop linkLoop = sim.new Loop();
             ReadLink link = node == 0 ? null : new ReadLink(node, linkLoop, request -> linkLoop.receive(send(request)));
             TailReaders readers = new TailReaders(1, id -> true);
             RecentReads recent = recentReads();
+            GatewayMemory budget = new GatewayMemory(new MemoryPlan(2L << 30), 1L << 30);
             for (int i = 0; i < LOOPS; i++) {
                 SimLoops.Loop loop = sim.new Loop();
                 Logs logs = new Logs(loop, link);
                 loops.add(loop);
                 // The logs are too short for the index of keys.
-                LogReads reads = new LogReads(logs, null, recent, this, loop, loop);
+                LogReads reads = new LogReads(logs, null, recent, this, loop, loop, budget);
                 services.add(new EventLoopServices(
                         timersOf(loop),
+                        budget,
                         reads,
                         null,
-                        new Tails(readers, logs, loop, loop),
+                        new Tails(readers, logs, loop, loop, budget),
                         null,
                         null,
                         new Growth(null, this),
@@ -114,7 +124,7 @@ final class SimGateways implements MetadataView {
     }
 
     private static RecentReads recentReads() {
-        return new RecentReads(any -> LogConfig.DEFAULT, 8 << 20);
+        return new RecentReads(any -> LogConfig.DEFAULT, MemoryAccount.fixed(8 << 20));
     }
 
     /** A subscription calls only {@code setTimer}. The delay is fixed, because its jitter has no seed. */

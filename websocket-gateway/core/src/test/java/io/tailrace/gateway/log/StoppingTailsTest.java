@@ -4,6 +4,8 @@ package io.tailrace.gateway.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Position;
@@ -31,7 +33,12 @@ final class StoppingTailsTest implements Later, TailMember {
         try {
             WorkerExecutor workers = new Workers(vertx.createSharedWorkerExecutor("stopping", 1));
             MemoryLog log = new MemoryLog(this::execute);
-            Tails tails = new Tails(new TailReaders(1, id -> true), log, workers, this);
+            Tails tails = new Tails(
+                    new TailReaders(1, id -> true),
+                    log,
+                    workers,
+                    this,
+                    new GatewayMemory(new MemoryPlan(2L << 30), 1L << 30));
             View compressed = new View(Encoding.JSON_FRAME, Filter.ALL, true); // only a worker compresses
             tails.register(this, Uuid.ONE_UUID, compressed)
                     .join(new PartitionKey(Uuid.ONE_UUID, "topic", 0), Position.at(0));

@@ -4,6 +4,8 @@ package io.tailrace.gateway.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Position;
@@ -47,7 +49,11 @@ final class TailsTest {
         private final Tails tails;
 
         Loop() {
-            this.tails = new Tails(readers, new TailHome(log, this::work, this), this);
+            this.tails = new Tails(
+                    readers,
+                    new TailHome(log, this::work, this),
+                    this,
+                    new GatewayMemory(new MemoryPlan(2L << 30), 1L << 30));
         }
 
         private Future<?> work(Runnable work) {

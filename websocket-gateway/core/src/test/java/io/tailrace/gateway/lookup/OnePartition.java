@@ -9,6 +9,7 @@ import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReleaseRead;
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -168,7 +169,10 @@ public final class OnePartition implements MetadataView {
                     OnePartition.this,
                     new KeyIndexes.Settings(id, new RealDisk(), dir.resolve("node" + id), 0, 2));
             this.lookups = new Lookups(
-                    vertx, new Lookups.Dependencies(id, OnePartition.this, this, indexes, null, this), 2, lookupBytes);
+                    vertx,
+                    new Lookups.Dependencies(id, OnePartition.this, this, indexes, null, this),
+                    2,
+                    new MemoryPlan(8 * lookupBytes));
         }
 
         @Override

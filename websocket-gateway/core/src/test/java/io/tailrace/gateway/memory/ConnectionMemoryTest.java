@@ -7,6 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.gateway.memory.GatewayMemory.Use;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -15,7 +16,7 @@ class ConnectionMemoryTest {
 
     private static final int BUFFER_LIMIT = 500_000;
 
-    private final GatewayMemory memory = new GatewayMemory(2 * BUFFER_LIMIT, 4 * BUFFER_LIMIT);
+    private final GatewayMemory memory = new GatewayMemory(new MemoryPlan(4 * BUFFER_LIMIT), 4 * BUFFER_LIMIT);
 
     /** A connection whose client reads only when the test says so. */
     private static final class Link extends EmbeddedChannel {

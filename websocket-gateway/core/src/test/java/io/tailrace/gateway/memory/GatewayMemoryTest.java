@@ -3,6 +3,7 @@ package io.tailrace.gateway.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.gateway.memory.GatewayMemory.Pressure;
 import io.tailrace.gateway.memory.GatewayMemory.Reservation;
 import io.tailrace.gateway.memory.GatewayMemory.Use;
@@ -13,11 +14,11 @@ import org.junit.jupiter.api.Test;
 
 class GatewayMemoryTest {
 
-    private final GatewayMemory memory = new GatewayMemory(64_000, 1 << 20);
+    private final GatewayMemory memory = new GatewayMemory(new MemoryPlan(128_000), 1 << 20);
 
     @Test
     void theStatusNamesANodeThatHasNoRoomForTheConnectionOfANewClient() {
-        GatewayMemory node = new GatewayMemory(64 << 20, 64 << 20);
+        GatewayMemory node = new GatewayMemory(new MemoryPlan(128 << 20), 64 << 20);
         while (node.admitsClient()) {
             node.add(Use.CONNECTIONS, 4_000);
         }

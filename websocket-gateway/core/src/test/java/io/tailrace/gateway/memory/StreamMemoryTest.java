@@ -19,16 +19,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-@Isolated("it fills the budget of the process")
 @Tag("cluster")
 class StreamMemoryTest {
 
     private final Vertx vertx = Vertx.vertx();
-    private final GatewayMemory memory = GatewayMemory.ofThisProcess();
+    private final GatewayMemory memory = GatewayMemory.of(vertx);
     private final CompletableFuture<HttpVersion> closed = new CompletableFuture<>();
     private long addedBytes;
 

@@ -14,7 +14,7 @@ final class PublishSessionsTest {
     private static final String ID = "0123456789abcdef";
     private static final PublishReceipt RECEIPT = new PublishReceipt(new Uuid(5, 6), 2, 7);
 
-    private final PublishSessions sessions = new PublishSessions(Limits.defaults());
+    private final PublishSessions sessions = new PublishSessions(Limits.defaults(), 20_000);
 
     @Test
     void oneEndUserCannotTakeAllSessions() {

@@ -124,7 +124,7 @@ final class CatchUpRead {
 
     /** Reserves the memory of a page and keeps it, or fails if there is none. */
     private Future<Void> hold(StreamReply reply, long before) {
-        return WaitingReplies.OF_THIS_PROCESS
+        return WaitingReplies.of(context.owner())
                 .reserve(context, reply, 0)
                 .onSuccess(memory -> {
                     page = new Page(reply, before, memory);
@@ -245,7 +245,7 @@ final class CatchUpRead {
             return;
         }
         if (stalledMs >= KEEP_PAGE_MS
-                || stalledMs >= CHECK_MS && HttpMemory.ofThisProcess().isShort()) {
+                || stalledMs >= CHECK_MS && HttpMemory.of(context.owner()).isShort()) {
             dropPage();
         }
         scheduleCheck();

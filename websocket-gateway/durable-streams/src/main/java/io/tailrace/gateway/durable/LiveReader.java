@@ -134,7 +134,7 @@ final class LiveReader implements KeepAliveConnection {
         } else if (HttpReplies.bytes(reply) <= HttpReplies.SMALL_BYTES) {
             proceed(request, encoder, reply, write(encoder, reply, BodyPieces.of(reply, new byte[0])));
         } else {
-            WaitingReplies.OF_THIS_PROCESS
+            WaitingReplies.of(shared.context().owner())
                     .reserve(shared.context(), reply, PIECE_HEAP_BYTES)
                     .onSuccess(memory -> proceed(
                             request, encoder, reply, writeLarge(encoder, reply).andThen(done -> memory.close())))

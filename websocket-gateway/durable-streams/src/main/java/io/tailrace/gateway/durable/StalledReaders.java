@@ -37,7 +37,7 @@ final class StalledReaders {
             public void handle(Long id) {
                 idleChecks = ctx.response().bytesWritten() == written ? idleChecks + 1 : 0;
                 written = ctx.response().bytesWritten();
-                if (idleChecks >= (HttpMemory.ofThisProcess().isShort() ? MAX_IDLE_CHECKS_IF_SHORT : MAX_IDLE_CHECKS)) {
+                if (idleChecks >= (HttpMemory.of(ctx.vertx()).isShort() ? MAX_IDLE_CHECKS_IF_SHORT : MAX_IDLE_CHECKS)) {
                     disconnect(ctx);
                     outcome.tryFail("the client does not read");
                 }

@@ -4,6 +4,9 @@ package io.tailrace.gateway.durable;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -13,6 +16,7 @@ import io.tailrace.gateway.durable.StreamMachine.Clocks;
 import io.tailrace.gateway.durable.StreamMachine.Effect;
 import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.log.LogConfig;
 import io.tailrace.protocol.durable.StreamReply;
 import io.tailrace.protocol.durable.StreamReply.Status;
@@ -42,14 +46,10 @@ final class StreamHost {
 
     static final long WRITE_TIMEOUT_MS = 15_000;
 
-    /** The limits for requests that have no reply yet. */
+    /** The limit for reads that have no reply yet. */
     private static final int MAX_READS = 50_000;
 
-    private static final long MAX_WRITE_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 64 << 20);
     private static final int REQUEST_BYTES = 512;
-
-    /** The heap for the caches of all machines. */
-    private static final long CACHE_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 4 << 20, 32 << 20);
 
     private static final long TICK_MS = 250;
     private static final long SWEEP_MS = 10_000;
@@ -71,8 +71,8 @@ final class StreamHost {
     private final Function<TopicImage, LogConfig> configs;
     private final Map<PartitionKey, Led> partitions = new HashMap<>();
     private volatile int reads;
-    private volatile long cacheBytes;
-    private long writeBytes;
+    private final MemoryAccount caches;
+    private final MemoryAccount writes;
     private boolean isTicking;
     private boolean isSweeping;
     private boolean isClosed;
@@ -90,6 +90,9 @@ final class StreamHost {
         this.logs = logs;
         this.records = new KeyRecords(context, metadata, logs, indexes);
         this.configs = configs;
+        MemoryPlan plan = GatewayMemory.of(context.owner()).plan();
+        this.caches = plan.account(MemoryUse.STREAM_CACHE);
+        this.writes = plan.account(MemoryUse.STREAM_WRITES);
     }
 
     static Clocks clocks() {
@@ -103,7 +106,7 @@ final class StreamHost {
 
     /** Returns the recent size of the caches. Any thread may call it. */
     long cacheBytes() {
-        return cacheBytes;
+        return caches.usedBytes();
     }
 
     /** @param leaderEpoch the sender's; this node serves the request only if it leads the partition in that epoch */
@@ -113,7 +116,7 @@ final class StreamHost {
         }
         boolean isWrite = request.operation().isWrite();
         long bytes = isWrite ? REQUEST_BYTES + StreamBatch.bytes(request) : 0;
-        if (isWrite ? writeBytes > MAX_WRITE_BYTES : reads >= MAX_READS) {
+        if (isWrite ? writes.isOverLimit() : reads >= MAX_READS) {
             return refuse(
                     Status.BUSY, "too many " + (isWrite ? "writes" : "readers") + " are waiting at node " + nodeId);
         }
@@ -135,7 +138,7 @@ final class StreamHost {
     @SuppressWarnings("NonAtomicVolatileUpdate") // only this event loop writes
     private void count(int moreReads, long moreWriteBytes) {
         reads += moreReads;
-        writeBytes += moreWriteBytes;
+        writes.add(moreWriteBytes);
     }
 
     private static Future<StreamReply> refuse(Status status, String text) {
@@ -176,6 +179,12 @@ final class StreamHost {
         onImage(metadata.image());
     }
 
+    private void chargeCaches() {
+        caches.set(partitions.values().stream()
+                .mapToLong(led -> led.machine.cacheBytes())
+                .sum());
+    }
+
     private void startTimers(boolean hasRequests) {
         if (hasRequests && !isTicking) {
             isTicking = true;
@@ -184,9 +193,7 @@ final class StreamHost {
                 partitions.values().stream()
                         .filter(led -> led.machine.hasRequests())
                         .forEach(led -> led.step(machine -> machine.onTick(clocks())));
-                cacheBytes = partitions.values().stream()
-                        .mapToLong(led -> led.machine.cacheBytes())
-                        .sum();
+                chargeCaches();
             });
         }
         if (!isSweeping) {
@@ -194,9 +201,7 @@ final class StreamHost {
             context.setTimer(SWEEP_MS, due -> {
                 isSweeping = false;
                 partitions.values().forEach(Led::sweep);
-                cacheBytes = partitions.values().stream()
-                        .mapToLong(led -> led.machine.cacheBytes())
-                        .sum();
+                chargeCaches();
             });
         }
     }
@@ -279,7 +284,7 @@ final class StreamHost {
                     configVersion = image.version();
                     image.topic(partition.topicId()).ifPresent(this::configure);
                 }
-                machine.poll(CACHE_BYTES / partitions.size(), clocks()).forEach(this::perform);
+                machine.poll(caches.limitBytes() / partitions.size(), clocks()).forEach(this::perform);
                 startTimers(machine.hasRequests());
             }
         }

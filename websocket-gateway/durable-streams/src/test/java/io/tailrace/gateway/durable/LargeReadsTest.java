@@ -61,10 +61,8 @@ final class LargeReadsTest {
         Future<HttpMemory.Share> waiting;
         HttpMemory.Share all = takeAllMemory();
         try {
-            waiting = WaitingReplies.OF_THIS_PROCESS.reserve(context, reply(1), 0);
-            assertThat(WaitingReplies.OF_THIS_PROCESS
-                            .reserve(context, reply(64), 0)
-                            .cause())
+            waiting = WaitingReplies.of(vertx).reserve(context, reply(1), 0);
+            assertThat(WaitingReplies.of(vertx).reserve(context, reply(64), 0).cause())
                     .hasMessageContaining("too many large reads");
         } finally {
             all.close();
@@ -73,7 +71,7 @@ final class LargeReadsTest {
     }
 
     private HttpMemory.Share takeAllMemory() {
-        return HttpMemory.ofThisProcess()
+        return HttpMemory.of(vertx)
                 .take((ContextInternal) vertx.getOrCreateContext(), Long.MAX_VALUE / 2)
                 .await();
     }

@@ -227,7 +227,8 @@ final class RecordsResource {
                 ? null
                 : StreamMemory.tryOpen(ctx.request(), shared.context(), visitor.endUser());
         if (stream != null) {
-            GatewayMemory.Reservation subscription = Delivery.tryReserve(visitor, view.filter(), partitions);
+            GatewayMemory.Reservation subscription =
+                    Delivery.tryReserve(shared.loop().memory(), visitor, view.filter(), partitions);
             if (subscription != null) {
                 start.accept(
                         new EventStream(ctx.request(), visitor, shared, topic, view, stream, member), subscription);

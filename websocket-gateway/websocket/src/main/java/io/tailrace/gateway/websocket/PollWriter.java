@@ -24,6 +24,7 @@ final class PollWriter implements FrameWriter {
 
     private record Frame(Buffer head, Buffer body) {}
 
+    private final GatewayMemory memory;
     private final Runnable onQueued;
     private final Runnable onDrained;
     private final BooleanSupplier mayWrite;
@@ -31,7 +32,8 @@ final class PollWriter implements FrameWriter {
     private List<Long> pings = new ArrayList<>();
     private int queuedBytes;
 
-    PollWriter(Runnable onQueued, Runnable onDrained, BooleanSupplier mayWrite) {
+    PollWriter(GatewayMemory memory, Runnable onQueued, Runnable onDrained, BooleanSupplier mayWrite) {
+        this.memory = memory;
         this.onQueued = onQueued;
         this.onDrained = onDrained;
         this.mayWrite = mayWrite;
@@ -70,8 +72,7 @@ final class PollWriter implements FrameWriter {
 
     @Override
     public boolean isFull() {
-        return queuedBytes >= MAX_QUEUED_BYTES
-                || (queuedBytes > 0 && GatewayMemory.ofThisProcess().isAt(GatewayMemory.Pressure.LIMIT_QUEUES));
+        return queuedBytes >= MAX_QUEUED_BYTES || (queuedBytes > 0 && memory.isAt(GatewayMemory.Pressure.LIMIT_QUEUES));
     }
 
     @Override

@@ -41,10 +41,10 @@ final class PolledSocket implements Transport, SendQueue.Client {
     private final int maxFrameBytes;
     private final Runnable onGone;
     private final SendQueue queue;
-    private GatewayMemory.Reservation memory =
-            GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.CONNECTIONS, "", HEAP_BYTES);
+    private final GatewayMemory budget;
+    private GatewayMemory.Reservation memory;
     private FrameSocket.Listener listener = FrameSocket.Listener.NOBODY;
-    private PollWriter writer = new PollWriter(() -> {}, () -> {}, () -> false);
+    private PollWriter writer;
     private OptionalInt closeStatus = OptionalInt.empty();
     private @Nullable Held poll;
     private @Nullable Held send;
@@ -66,7 +66,10 @@ final class PolledSocket implements Transport, SendQueue.Client {
         this.context = context;
         this.maxFrameBytes = maxFrameBytes;
         this.onGone = onGone;
-        this.queue = new SendQueue(GatewayMemory.ofThisProcess(), context.nettyEventLoop(), this);
+        this.budget = GatewayMemory.of(context.owner());
+        this.memory = budget.reserve(GatewayMemory.Use.CONNECTIONS, "", HEAP_BYTES);
+        this.writer = new PollWriter(budget, () -> {}, () -> {}, () -> false);
+        this.queue = new SendQueue(budget, context.nettyEventLoop(), this);
     }
 
     /** Handles a request. Any thread may call it. */
@@ -197,7 +200,7 @@ final class PolledSocket implements Transport, SendQueue.Client {
 
     @Override
     public FrameWriter writer(SocketFlusher flusher, boolean binary, Runnable onDrained, BooleanSupplier mayWrite) {
-        writer = new PollWriter(this::onQueued, onDrained, () -> !isClosed() && mayWrite.getAsBoolean());
+        writer = new PollWriter(budget, this::onQueued, onDrained, () -> !isClosed() && mayWrite.getAsBoolean());
         return writer;
     }
 
@@ -211,8 +214,7 @@ final class PolledSocket implements Transport, SendQueue.Client {
         if (hasUser || user.isEmpty() || isClosed()) {
             return true;
         }
-        GatewayMemory.Reservation assigned =
-                GatewayMemory.ofThisProcess().tryReserve(GatewayMemory.Use.CONNECTIONS, user, HEAP_BYTES);
+        GatewayMemory.Reservation assigned = budget.tryReserve(GatewayMemory.Use.CONNECTIONS, user, HEAP_BYTES);
         if (assigned != null) {
             memory.close();
             memory = assigned;

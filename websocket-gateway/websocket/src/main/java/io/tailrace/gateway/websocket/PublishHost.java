@@ -80,8 +80,7 @@ final class PublishHost implements PublishSession.Client {
      */
     void connect(long known) {
         perform(() -> session.connect(this, known));
-        session.chargeTo(
-                GatewayMemory.ofThisProcess().reserve(GatewayMemory.Use.PUBLISHES, visitor.endUser(), 0)::resize);
+        session.chargeTo(shared.loop().memory().reserve(GatewayMemory.Use.PUBLISHES, visitor.endUser(), 0)::resize);
     }
 
     long pendingBytes() {

@@ -46,7 +46,8 @@ final class SocketPublisher {
         this.shared = shared;
         this.socket = socket;
         this.publishing = publishing;
-        this.memory = GatewayMemory.ofThisProcess()
+        this.memory = shared.loop()
+                .memory()
                 .reserve(GatewayMemory.Use.PUBLISHES, socket.visitor().endUser(), 0);
         this.window = new PublishWindow(
                 shared.limits().publishRecords(), shared.limits().publishBytes());

@@ -228,7 +228,7 @@ final class SocketSubscriptions {
             refuse(id, ErrorCode.NOT_AUTHORIZED, TopicFinder.OTHER_KEYS);
             return null;
         }
-        GatewayMemory.Reservation memory = Delivery.tryReserve(visitor, filter, partitions);
+        GatewayMemory.Reservation memory = Delivery.tryReserve(shared.loop().memory(), visitor, filter, partitions);
         if (memory == null) {
             refuse(id, ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
             return null;

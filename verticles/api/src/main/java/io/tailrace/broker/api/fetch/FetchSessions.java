@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.fetch;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -34,28 +36,36 @@ public final class FetchSessions {
     private static final long EVICTION_MS = 120_000;
 
     /** The estimated heap size of a session partition: its position, its target and its map entry. */
-    private static final long PARTITION_BYTES = 160;
+    static final long PARTITION_BYTES = 160;
 
     private final int slots;
-    private final long maxPartitions;
+    private final MemoryAccount memory;
     private final IntSupplier ids;
     private final Map<Integer, FetchSession> sessions = new HashMap<>();
+    private final Map<Integer, Long> chargedBytes = new HashMap<>();
 
     /**
      * @param slots the maximum number of sessions; 0 for none
-     * @param maxPartitions the limit for all sessions together; a consumer that would exceed it gets no session, or
+     * @param memory the limit for all sessions together; a consumer that would exceed it gets no session, or
      *     loses its session
      * @param ids random numbers for new sessions, so that clients cannot guess each other's ids
      */
-    public FetchSessions(int slots, long maxPartitions, IntSupplier ids) {
+    public FetchSessions(int slots, MemoryAccount memory, IntSupplier ids) {
         this.slots = slots;
-        this.maxPartitions = maxPartitions;
+        this.memory = memory;
         this.ids = ids;
+        memory.onExcess(this::shrink);
     }
 
-    /** Returns the number of session partitions that fit into an eighth of the heap. */
-    public static long partitionsThatFit() {
-        return Runtime.getRuntime().maxMemory() / 8 / PARTITION_BYTES;
+    /** Evicts sessions until the others fit. Consumers that have left go first, because theirs are the oldest. */
+    private synchronized void shrink() {
+        while (memory.isOverLimit() && !sessions.isEmpty()) {
+            remove(oldest().id());
+        }
+    }
+
+    private FetchSession oldest() {
+        return Collections.min(sessions.values(), Comparator.comparingLong(FetchSession::lastUsedMs));
     }
 
     /** Opens, advances or closes the request's session, and returns the partitions to fetch. */
@@ -78,7 +88,10 @@ public final class FetchSessions {
         }
         int before = session.size();
         session.update(request);
-        if (session.size() > before && isOverfull()) {
+        if (session.size() != before) {
+            charge(session);
+        }
+        if (session.size() > before && memory.isOverLimit()) {
             remove(session.id());
             return FetchPlan.refused(Errors.FETCH_SESSION_ID_NOT_FOUND);
         }
@@ -99,16 +112,12 @@ public final class FetchSessions {
         return session == null ? 0 : session.size();
     }
 
-    private synchronized boolean isOverfull() {
-        return partitions() > maxPartitions;
-    }
-
-    private long partitions() {
-        long partitions = 0;
-        for (FetchSession session : sessions.values()) {
-            partitions += session.size();
+    private synchronized void charge(FetchSession session) {
+        long bytes = session.size() * PARTITION_BYTES;
+        Long before = chargedBytes.replace(session.id(), bytes);
+        if (before != null) {
+            memory.add(bytes - before);
         }
-        return partitions;
     }
 
     private FetchPlan open(FetchRequestData request, boolean byTopicId, long nowMs) {
@@ -120,6 +129,7 @@ public final class FetchSessions {
             return FetchPlan.full(null, listed(request, byTopicId));
         }
         session.get().update(request);
+        charge(session.get());
         return FetchPlan.full(session.get(), session.get().positions());
     }
 
@@ -136,7 +146,9 @@ public final class FetchSessions {
     }
 
     private synchronized Optional<FetchSession> add(boolean byTopicId, int size, long nowMs) {
-        if (slots == 0 || size > maxPartitions || isFullFor(size) && !(evict(size, nowMs) && !isFullFor(size))) {
+        if (slots == 0
+                || !memory.allows(size * PARTITION_BYTES)
+                || isFullFor(size) && !(evict(size, nowMs) && !isFullFor(size))) {
             return Optional.empty();
         }
         int id = ids.getAsInt();
@@ -145,11 +157,13 @@ public final class FetchSessions {
         }
         FetchSession session = new FetchSession(id, byTopicId, nowMs);
         sessions.put(id, session);
+        chargedBytes.put(id, size * PARTITION_BYTES);
+        memory.add(size * PARTITION_BYTES);
         return Optional.of(session);
     }
 
     private boolean isFullFor(int size) {
-        return sessions.size() >= slots || partitions() + size > maxPartitions;
+        return sessions.size() >= slots || !memory.fits(size * PARTITION_BYTES);
     }
 
     /**
@@ -157,23 +171,28 @@ public final class FetchSessions {
      * cache is full.
      */
     private boolean evict(int newSize, long nowMs) {
-        FetchSession oldest = sessions.values().stream()
-                .min(Comparator.comparingLong(FetchSession::lastUsedMs))
-                .orElseThrow();
+        if (sessions.isEmpty()) {
+            return false;
+        }
+        FetchSession oldest = oldest();
         if (nowMs - oldest.lastUsedMs() > EVICTION_MS) {
-            return sessions.remove(oldest.id(), oldest);
+            return remove(oldest.id());
         }
         FetchSession smallest = sessions.values().stream()
                 .min(Comparator.comparingInt(FetchSession::size))
                 .orElseThrow();
-        return smallest.size() < newSize && sessions.remove(smallest.id(), smallest);
+        return smallest.size() < newSize && remove(smallest.id());
     }
 
     private synchronized @Nullable FetchSession find(int id) {
         return sessions.get(id);
     }
 
-    private synchronized void remove(int id) {
-        sessions.remove(id);
+    private synchronized boolean remove(int id) {
+        Long bytes = chargedBytes.remove(id);
+        if (bytes != null) {
+            memory.add(-bytes);
+        }
+        return sessions.remove(id) != null;
     }
 }

@@ -4,6 +4,7 @@ package io.tailrace.broker.api.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.log.LogRead;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,8 @@ class FetchSessionsTest {
     private static final Uuid TOPIC = new Uuid(1, 2);
 
     private final AtomicInteger ids = new AtomicInteger(100);
-    private final FetchSessions sessions = new FetchSessions(2, 1_000, ids::incrementAndGet);
+    private final FetchSessions sessions =
+            new FetchSessions(2, MemoryAccount.fixed(1_000 * FetchSessions.PARTITION_BYTES), ids::incrementAndGet);
 
     @Test
     void opensASessionAndRemembersItsPartitions() {
@@ -36,7 +38,8 @@ class FetchSessionsTest {
     @Test
     void opensNoneForNothingOrWithoutSlots() {
         assertThat(sessions.begin(request(0, 0), true, 0).sessionId()).isZero();
-        assertThat(new FetchSessions(0, 1_000, ids::incrementAndGet)
+        assertThat(new FetchSessions(
+                                0, MemoryAccount.fixed(1_000 * FetchSessions.PARTITION_BYTES), ids::incrementAndGet)
                         .begin(request(0, 0, 0), true, 0)
                         .sessionId())
                 .isZero();

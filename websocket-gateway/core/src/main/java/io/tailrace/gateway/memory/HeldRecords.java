@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.tailrace.gateway.subscription;
+package io.tailrace.gateway.memory;
 
-import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.memory.GatewayMemory.Pressure;
 import io.tailrace.gateway.memory.GatewayMemory.Use;
 import io.vertx.core.buffer.Buffer;
@@ -9,15 +8,12 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 
 /**
- * Counts the bytes of records that wait in memory for slow clients, in the whole process. Records that several clients
+ * Counts the bytes of records that wait in memory for slow clients, on the whole node. Records that several clients
  * wait for are in memory once, and count once. Thread-safe.
  *
  * <p>They are charged to {@link GatewayMemory}. Above its limit, no subscription gets further records until some are sent or stalled connections are closed.
  */
-final class HeldRecords {
-
-    /** The instance that all event loops share. */
-    static final HeldRecords OF_THIS_PROCESS = new HeldRecords(GatewayMemory.ofThisProcess());
+public final class HeldRecords {
 
     /** Buffers below this size are not counted, because the connection has a copy of them, which is counted. */
     private static final int MIN_BYTES = 16 * 1024;
@@ -30,7 +26,7 @@ final class HeldRecords {
     }
 
     /** Counts another client that waits for these records. Each call needs a matching {@link #release}. */
-    void hold(Buffer records) {
+    public void hold(Buffer records) {
         if (records.length() >= MIN_BYTES) {
             synchronized (this) {
                 if (holders.merge(records, 1, Integer::sum) == 1) {
@@ -40,7 +36,7 @@ final class HeldRecords {
         }
     }
 
-    void release(Buffer records) {
+    public void release(Buffer records) {
         if (records.length() >= MIN_BYTES) {
             synchronized (this) {
                 if (holders.merge(records, -1, (count, less) -> count + less == 0 ? null : count + less) == null) {
@@ -50,7 +46,7 @@ final class HeldRecords {
         }
     }
 
-    boolean isShort() {
+    public boolean isShort() {
         return memory.isAt(Pressure.PAUSE_DELIVERY);
     }
 }
