@@ -25,6 +25,7 @@ public final class MemoryAccount {
 
     private final boolean isCache;
     private final AtomicLong used = new AtomicLong();
+    private final AtomicLong lastSet = new AtomicLong();
     private final AtomicLong lastLimit;
     private final List<Runnable> shrinkers = new CopyOnWriteArrayList<>();
 
@@ -110,9 +111,9 @@ public final class MemoryAccount {
         settle(before, before + change);
     }
 
-    /** Replaces the charge, for an owner that knows the total. */
+    /** Replaces the charge of the previous call, for an owner that knows its total. */
     public void set(long bytes) {
-        settle(used.getAndSet(bytes), bytes);
+        add(bytes - lastSet.getAndSet(bytes));
     }
 
     /** The changes of concurrent charges add up in any order, so the pool needs no lock. */

@@ -50,7 +50,7 @@ public enum MemoryUse {
             return switch (this) {
                 case STORED -> 0;
                 case WORK -> heapBytes / 32;
-                case CACHE -> heapBytes / 12;
+                case CACHE -> heapBytes / 14;
             };
         }
     }
