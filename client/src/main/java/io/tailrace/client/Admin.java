@@ -5,11 +5,14 @@ import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.admin.GroupRequests;
 import io.tailrace.client.internal.admin.TopicRequests;
 import io.tailrace.client.internal.net.Brokers;
-import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.net.Operation;
+import io.tailrace.client.internal.net.Operations;
+import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
@@ -55,26 +58,44 @@ public final class Admin {
         }
     }
 
-    private final Bridge bridge;
-    private final TopicRequests topics;
-    private final GroupRequests groups;
+    /** The requests of one operation. */
+    private record Requests(Brokers brokers, Operation operation) {
 
-    Admin(Bridge bridge, Brokers brokers) {
-        this.bridge = bridge;
-        this.topics = new TopicRequests(brokers);
-        this.groups = new GroupRequests(brokers);
+        TopicRequests topics() {
+            return new TopicRequests(brokers, operation);
+        }
+
+        GroupRequests groups() {
+            return new GroupRequests(brokers, operation);
+        }
+    }
+
+    private final Operations operations;
+    private final Brokers brokers;
+
+    Admin(Operations operations, Brokers brokers) {
+        this.operations = operations;
+        this.brokers = brokers;
+    }
+
+    private <T> Uni<T> read(Function<Requests, Future<T>> work) {
+        return operations.read(operation -> work.apply(new Requests(brokers, operation)));
+    }
+
+    private <T> Uni<T> write(String name, Function<Requests, Future<T>> work) {
+        return operations.write(name, operation -> work.apply(new Requests(brokers, operation)));
     }
 
     // Topics
 
     /** Returns the names of all topics except internal ones. */
     public Uni<Set<String>> topics() {
-        return bridge.uni(topics::names);
+        return read(it -> it.topics().names());
     }
 
     /** Returns the topic's partitions, with their leaders and replicas. */
     public Uni<TopicDescription> topic(String name) {
-        return bridge.uni(() -> topics.describe(name));
+        return read(it -> it.topics().describe(name));
     }
 
     /** Creates a topic with the brokers' default replication factor and settings. */
@@ -89,11 +110,11 @@ public final class Admin {
      * @param settings topic settings, such as {@code retention.ms}
      */
     public Uni<Void> createTopic(String name, int partitions, int replicas, Map<String, String> settings) {
-        return bridge.uni(() -> topics.create(name, partitions, replicas, settings));
+        return write("Admin.createTopic", it -> it.topics().create(name, partitions, replicas, settings));
     }
 
     public Uni<Void> deleteTopic(String name) {
-        return bridge.uni(() -> topics.delete(name));
+        return write("Admin.deleteTopic", it -> it.topics().delete(name));
     }
 
     /**
@@ -102,54 +123,55 @@ public final class Admin {
      * @param all the total number of partitions afterwards
      */
     public Uni<Void> addPartitions(String topic, int all) {
-        return bridge.uni(() -> topics.addPartitions(topic, all));
+        return write("Admin.addPartitions", it -> it.topics().addPartitions(topic, all));
     }
 
     /** Deletes the records before the given offset of each partition. */
     public Uni<Void> deleteRecords(Map<TopicPartition, Long> before) {
-        return bridge.uni(() -> topics.deleteRecords(before));
+        return write("Admin.deleteRecords", it -> it.topics().deleteRecords(before));
     }
 
     /** Returns the offset of a start position in each partition. Pass {@link Start#latest} for the end offsets. */
     public Uni<Map<TopicPartition, Long>> offsets(String topic, Start start) {
-        return bridge.uni(() -> topics.offsets(topic, start));
+        return read(it -> it.topics().offsets(topic, start));
     }
 
     // Settings
 
     /** Returns the topic's effective settings, including defaults. */
     public Uni<Map<String, String>> topicSettings(String topic) {
-        return bridge.uni(() -> topics.settings(TopicRequests.TOPIC, topic));
+        return read(it -> it.topics().settings(TopicRequests.TOPIC, topic));
     }
 
     /** Changes the given settings and keeps all others. An empty value resets a setting to its default. */
     public Uni<Void> changeTopicSettings(String topic, Map<String, Optional<String>> changes) {
-        return bridge.uni(() -> topics.change(TopicRequests.TOPIC, topic, changes));
+        return write("Admin.changeTopicSettings", it -> it.topics().change(TopicRequests.TOPIC, topic, changes));
     }
 
     public Uni<Map<String, String>> nodeSettings(int node) {
-        return bridge.uni(() -> topics.settings(TopicRequests.NODE, Integer.toString(node)));
+        return read(it -> it.topics().settings(TopicRequests.NODE, Integer.toString(node)));
     }
 
     /** Like {@link #changeTopicSettings}, for the dynamic settings of a node. */
     public Uni<Void> changeNodeSettings(int node, Map<String, Optional<String>> changes) {
-        return bridge.uni(() -> topics.change(TopicRequests.NODE, Integer.toString(node), changes));
+        return write("Admin.changeNodeSettings", it -> it.topics()
+                .change(TopicRequests.NODE, Integer.toString(node), changes));
     }
 
     /** Returns the live brokers of the cluster. */
     public Uni<List<Node>> nodes() {
-        return bridge.uni(topics::nodes);
+        return read(it -> it.topics().nodes());
     }
 
     // Groups
 
     /** Returns the names of all groups. */
     public Uni<Set<String>> groups() {
-        return bridge.uni(groups::names);
+        return read(it -> it.groups().names());
     }
 
     public Uni<Group> group(String name) {
-        return bridge.uni(() -> groups.describe(name).map(Admin::group));
+        return read(it -> it.groups().describe(name).map(Admin::group));
     }
 
     private static Group group(GroupRequests.Group found) {
@@ -161,17 +183,27 @@ public final class Admin {
 
     /** Deletes a group and its committed offsets. Fails if the group has members. */
     public Uni<Void> deleteGroup(String name) {
-        return bridge.uni(() -> groups.delete(name));
+        return write("Admin.deleteGroup", it -> it.groups().delete(name));
     }
 
     /** Returns the group's committed offsets. */
     public Uni<Map<TopicPartition, Long>> committed(String group) {
-        return bridge.uni(() -> groups.committed(group));
+        return read(it -> it.groups().committed(group));
     }
 
     /** Returns the end offset minus the committed offset, for each partition in which the group has committed. */
     public Uni<Map<TopicPartition, Long>> lag(String group) {
-        return bridge.uni(() -> groups.lag(group));
+        return read(it -> it.groups().lag(group));
+    }
+
+    /**
+     * Counts the record at which a group is stuck as finished. Unlike {@link #resetOffsets}, it does not repeat the
+     * finished records after it. It does nothing if the group is past the record, and fails if the group has members.
+     *
+     * @param offset the group's first unfinished record, as {@link TailraceClient#health} and the log name it
+     */
+    public Uni<Void> skipRecord(String group, TopicPartition partition, long offset) {
+        return write("Admin.skipRecord", it -> it.groups().skip(group, partition, offset));
     }
 
     /**
@@ -179,6 +211,8 @@ public final class Admin {
      * stream.
      */
     public Uni<Void> resetOffsets(String group, String topic, Start start) {
-        return bridge.uni(() -> topics.offsets(topic, start).compose(offsets -> groups.reset(group, offsets)));
+        return write(
+                "Admin.resetOffsets", it -> it.topics().offsets(topic, start).compose(offsets -> it.groups()
+                        .reset(group, offsets)));
     }
 }

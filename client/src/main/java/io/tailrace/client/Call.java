@@ -7,11 +7,15 @@ import io.smallrye.mutiny.subscription.UniSubscriber;
 import io.smallrye.mutiny.subscription.UniSubscription;
 import io.tailrace.client.internal.produce.SendTimeoutException;
 import io.tailrace.client.internal.records.RawRecord;
-import io.tailrace.client.internal.runtime.BlockingCaller;
+import io.tailrace.client.internal.runtime.BlockingThread;
+import io.tailrace.client.internal.runtime.CallScope;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import io.tailrace.client.internal.runtime.Traces;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -36,10 +40,16 @@ final class Call implements UniSubscriber<Object> {
     private final RecordWork<?, ?> records;
     private final @Nullable Duration timeout;
     private final Consumer<@Nullable Throwable> onEnd;
-    private final io.smallrye.mutiny.Context subscriberContext = io.smallrye.mutiny.Context.empty();
+    private final int outagesAtStart;
+    private CallScope scope;
+
+    /** Created on demand, because most work never asks for it. Guarded by this. */
+    private io.smallrye.mutiny.@Nullable Context subscriberContext;
+
+    private @Nullable ConsumerRecord<?, ?> first;
     private Traces.@Nullable Work span;
     private @Nullable Cancellable decoding;
-    private @Nullable BlockingCaller blockingCaller;
+    private @Nullable BlockingThread blocking;
     private long timer = -1;
     private boolean isDecoded;
     private boolean isSubscribed;
@@ -48,9 +58,6 @@ final class Call implements UniSubscriber<Object> {
     private @Nullable Thread starter;
 
     private @Nullable Throwable immediateFailure;
-
-    /** The thread of blocking work while it may be interrupted. Guarded by this. */
-    private @Nullable Thread blocked;
 
     /** The thread on which the work's {@code Uni} has confirmed the subscription, unless that is the starter. */
     private volatile @Nullable Thread worker;
@@ -65,6 +72,8 @@ final class Call implements UniSubscriber<Object> {
         this.records = records;
         this.timeout = timeout;
         this.onEnd = onEnd;
+        this.outagesAtStart = records.bridge().outages();
+        this.scope = new CallScope(records.user());
     }
 
     /** @param traced the record whose trace the work continues, or null */
@@ -73,6 +82,7 @@ final class Call implements UniSubscriber<Object> {
             decode(input, work);
         } else {
             span = records.bridge().traces().begin(records.user(), traced);
+            scope = new CallScope(span.context());
             span.context().runOnContext(go -> decode(input, work));
         }
     }
@@ -96,7 +106,8 @@ final class Call implements UniSubscriber<Object> {
         try {
             Runnable closeScope = openScope();
             try {
-                work.start(decoded, this);
+                first = decoded.get(0);
+                CallScope.run(scope, () -> work.start(decoded, this));
             } finally {
                 closeScope.run();
             }
@@ -130,42 +141,39 @@ final class Call implements UniSubscriber<Object> {
     }
 
     <T> void runBlocking(BlockingWork<? super T> work, T input) {
-        BlockingCaller caller = new BlockingCaller(span == null ? records.user() : span.context());
-        blockingCaller = caller;
-        CallThreads.start(() -> {
-            Runnable undo = records.bridge().register(caller);
-            Throwable failure = null;
+        BlockingThread thread = new BlockingThread(records.threads()::start);
+        blocking = thread;
+        scope.blockOn(thread);
+        try {
+            records.threads().start(() -> CallScope.run(scope, () -> signal(runOn(thread, work, input))));
+        } catch (OutOfMemoryError noThread) {
+            signal(ClientTrouble.mark(new IllegalStateException(
+                    "cannot start a thread; lower inParallel, or use onVirtualThreads", noThread)));
+        }
+    }
+
+    private <T> @Nullable Throwable runOn(BlockingThread thread, BlockingWork<? super T> work, T input) {
+        try {
+            Runnable closeScope = openScope();
             try {
-                Runnable closeScope = openScope();
-                try {
-                    setBlocked(Thread.currentThread());
-                    if (cancellation == null) {
-                        work.accept(input);
-                    }
-                } finally {
-                    setBlocked(null);
-                    closeScope.run();
+                if (thread.enter() && cancellation == null) {
+                    work.accept(input);
                 }
-            } catch (Throwable thrown) {
-                failure = thrown;
+            } finally {
+                thread.exit();
+                closeScope.run();
             }
-            undo.run();
-            signal(failure);
-        });
-    }
-
-    private synchronized void setBlocked(@Nullable Thread thread) {
-        blocked = thread;
-    }
-
-    private synchronized void interrupt() {
-        if (blocked != null) {
-            blocked.interrupt();
+            return null;
+        } catch (Throwable failure) {
+            return failure;
         }
     }
 
     @Override
-    public io.smallrye.mutiny.Context context() {
+    public synchronized io.smallrye.mutiny.Context context() {
+        if (subscriberContext == null) {
+            subscriberContext = scope.newSubscriberContext();
+        }
         return subscriberContext;
     }
 
@@ -201,17 +209,43 @@ final class Call implements UniSubscriber<Object> {
         }
     }
 
-    /** Work that has been waiting for one send for a tenth of its time fails as that send would in an outage. */
     private void timedOut(Duration limit) {
         if (isCancellable()) {
-            cancellation = RecordWork.timedOut(limit);
-            long blockedNanos = blockingCaller == null ? 0 : blockingCaller.sendWaitNanos();
-            if (Math.max(blockedNanos, records.bridge().cancel(this::stopWork)) > limit.toNanos() / 10) {
-                cancellation = new SendTimeoutException(
-                        "the work was still waiting for a send after " + limit.toMillis() + " ms", null);
+            long graceNanos = takeGraceNanos(limit);
+            if (graceNanos > 0) {
+                timer = records.after(Duration.ofNanos(graceNanos), () -> timedOut(limit));
+            } else {
+                cancel(timeoutFailure(limit));
             }
-            awaitReturn(0);
         }
+    }
+
+    /** Returns how much longer the work may run after its time limit, because of the brokers. */
+    long takeGraceNanos(Duration limit) {
+        return scope.takeGraceNanos(limit.toNanos());
+    }
+
+    /** Returns the failure of work whose time is over. It is the client's own if the brokers explain the delay. */
+    Throwable timeoutFailure(Duration limit) {
+        return hasSeenOutage() || scope.explainsTimeout(limit.toNanos())
+                ? new SendTimeoutException(
+                        "the work was still waiting for the brokers after " + limit.toMillis() + " ms", null)
+                : RecordWork.timedOut(limit);
+    }
+
+    /** Work may wait for brokers without an operation of its own, as for a reply from a shared reader. */
+    private boolean hasSeenOutage() {
+        return records.bridge().outages() != outagesAtStart;
+    }
+
+    /** Returns the work's failure, or the client's own if the work has given up waiting for brokers. */
+    private Throwable attribute(Throwable failure) {
+        boolean isTimeout = ClientTrouble.causes(failure)
+                .anyMatch(cause ->
+                        cause instanceof io.smallrye.mutiny.TimeoutException || cause instanceof TimeoutException);
+        return isDecoded && (isTimeout && hasSeenOutage() || scope.explainsFailure(isTimeout))
+                ? new SendTimeoutException("the work has stopped waiting for the brokers", failure)
+                : failure;
     }
 
     /** Cancels the work, which then ends with this cause. Work that has its result already keeps it. */
@@ -237,7 +271,31 @@ final class Call implements UniSubscriber<Object> {
         if (running != null) {
             running.cancel();
         }
-        interrupt();
+        if (blocking != null) {
+            scope.cancel(callCancelled());
+            blocking.cancel();
+        }
+    }
+
+    private static Throwable callCancelled() {
+        return ClientTrouble.mark(new CancellationException("the call that started this operation was cancelled"));
+    }
+
+    /**
+     * Withdraws what a blocking call leaves behind, because the next attempt starts it again. Doing so before the
+     * call returns would strand a thread that ignores interrupts. The operations of a {@code Uni} end with its subscription.
+     */
+    private void endOperations(@Nullable Throwable failure) {
+        String dropped = failure == null ? scope.unsubscribedWrite() : null;
+        if (dropped != null && first != null) {
+            records.failures().unsubscribed(first, dropped);
+        }
+        List<CallScope.Member> open = scope.close();
+        if (blocking != null && failure != null && (cancellation != null || OnFailure.isOutage(failure))) {
+            // A failure could make the operators of an abandoned await() subscribe again.
+            Throwable cause = blocking.wasAwaiting() ? null : callCancelled();
+            open.forEach(operation -> operation.withdraw(cause));
+        }
     }
 
     private void awaitReturn(int polls) {
@@ -259,11 +317,8 @@ final class Call implements UniSubscriber<Object> {
         }
         hasEnded = true;
         // Interrupted work may return normally without having finished.
-        Throwable failure = cancellation == null ? result : cancellation;
-        if (blockingCaller != null && cancellation instanceof SendTimeoutException) {
-            // The next attempt sends it again. An earlier cancellation would strand a thread that ignores interrupts.
-            blockingCaller.cancelSend();
-        }
+        Throwable failure = cancellation != null || result == null ? cancellation : attribute(result);
+        endOperations(failure);
         if (timer >= 0) {
             records.user().owner().cancelTimer(timer);
         }

@@ -13,28 +13,40 @@ final class CallThreads {
     /** The operator behind {@code Uni.runSubscriptionOn}. */
     private static final String OPERATOR = "io.smallrye.mutiny.operators.uni.UniRunSubscribeOn";
 
+    private static final String NAME = "tailrace-work";
+
     /** It has no limit of its own, because each call holds a slot of its processing until it returns. */
-    private static final Executor EXECUTOR = newExecutor();
+    private static final Executor PLATFORM = Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, NAME);
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private static final Executor VIRTUAL = newVirtualExecutor();
 
     private final Map<Thread, Call> latestCalls = new ConcurrentHashMap<>();
+    private final Executor executor;
 
-    private static Executor newExecutor() {
+    CallThreads(boolean isVirtual) {
+        this.executor = isVirtual ? VIRTUAL : PLATFORM;
+    }
+
+    private static Executor newVirtualExecutor() {
         try {
-            return (Executor)
+            Executor threads = (Executor)
                     Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-        } catch (ReflectiveOperationException beforeJava21) {
-            return Executors.newCachedThreadPool(task -> {
-                Thread thread = new Thread(task);
-                thread.setDaemon(true);
-                return thread;
+            return task -> threads.execute(() -> {
+                Thread.currentThread().setName(NAME);
+                task.run();
             });
+        } catch (ReflectiveOperationException beforeJava21) {
+            return PLATFORM;
         }
     }
 
-    static void start(Runnable task) {
+    void start(Runnable task) {
         ClassLoader loader = Thread.currentThread().getContextClassLoader();
-        EXECUTOR.execute(() -> {
-            Thread.currentThread().setName("tailrace-work");
+        executor.execute(() -> {
             Thread.currentThread().setContextClassLoader(loader);
             task.run();
         });

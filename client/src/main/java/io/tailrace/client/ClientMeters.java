@@ -44,25 +44,15 @@ public final class ClientMeters implements MeterBinder {
                 .description("Age of the oldest record that was delivered and is not acknowledged")
                 .baseUnit("seconds")
                 .register(registry);
-        client.watchFailures((step, group, topic) -> registry.counter(
-                        counterName(step), "client", client.id(), "group", group, "topic", topic)
-                .increment());
+        client.watchFailures((name, group, topic, amount) -> registry.counter(
+                        name, "client", client.id(), "group", group, "topic", topic)
+                .increment((double) amount));
         client.watchHealth(PERIOD, health -> {
             List<Reading> known =
                     health.reading().stream().filter(each -> each.lag() >= 0).toList();
             lag.register(rows(known, Reading::lag), true);
             oldestOpen.register(rows(health.reading(), each -> each.oldestOpen().toMillis() / 1e3), true);
         });
-    }
-
-    private static String counterName(OnFailure.Step step) {
-        if (step instanceof OnFailure.Retry) {
-            return "tailrace.client.retries";
-        }
-        if (step instanceof OnFailure.Recover) {
-            return "tailrace.client.recovered";
-        }
-        return step instanceof OnFailure.DeadLetter ? "tailrace.client.dead.letters" : "tailrace.client.skipped";
     }
 
     /**

@@ -51,7 +51,7 @@ public final class ClientSecurity {
 
     private final Optional<Login> login;
 
-    /** Null unless the mechanism is OAUTHBEARER. */
+    /** The source of tokens or of passwords; null for a fixed password. */
     private final @Nullable Tokens tokens;
 
     private ClientSecurity(@Nullable Encryption encryption, Optional<Login> login, @Nullable Tokens tokens) {
@@ -92,6 +92,20 @@ public final class ClientSecurity {
 
     public ClientSecurity with(Login other) {
         return new ClientSecurity(encryption, Optional.of(other), null);
+    }
+
+    /**
+     * Logs in with a password that may change while the client runs. Once a login has succeeded, the client treats a
+     * refused one as an outage: operations wait, and it asks the supplier again.
+     *
+     * @param mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512
+     * @param current called for each new connection and HTTP request. It may run on an event loop and must not block
+     */
+    public ClientSecurity withPasswords(String mechanism, String user, Supplier<Uni<String>> current) {
+        if (mechanism.equals(OAUTHBEARER)) {
+            throw new IllegalArgumentException("OAUTHBEARER has no passwords; use withTokens");
+        }
+        return new ClientSecurity(encryption, Optional.of(new Login(mechanism, user, "")), Tokens.from(current));
     }
 
     /**

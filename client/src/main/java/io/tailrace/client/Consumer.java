@@ -17,10 +17,12 @@ import io.tailrace.client.internal.consume.TypedRecords;
 import io.tailrace.client.internal.consume.WorkTerms;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.net.Operation;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.records.RawRecords;
 import io.tailrace.client.internal.records.RawRecords.Origin;
 import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import io.tailrace.client.internal.runtime.FlatteningMulti;
 import io.tailrace.client.internal.runtime.LazyIterators;
 import io.vertx.core.Context;
@@ -40,6 +42,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.errors.RecordDeserializationException.DeserializationExceptionOrigin;
 import org.apache.kafka.common.record.internal.Record;
@@ -71,6 +74,7 @@ public final class Consumer<K, V> {
     private final Lifecycle lifecycle;
     private final ClientOptions options;
     private final RecordDecoder<K, V> records;
+    private final boolean failsOnDeleted;
 
     Consumer(
             TailraceClient client,
@@ -79,7 +83,8 @@ public final class Consumer<K, V> {
             Brokers brokers,
             Lifecycle lifecycle,
             ClientOptions options,
-            RecordDecoder<K, V> records) {
+            RecordDecoder<K, V> records,
+            boolean failsOnDeleted) {
         this.client = client;
         this.vertx = vertx;
         this.bridge = bridge;
@@ -87,6 +92,7 @@ public final class Consumer<K, V> {
         this.lifecycle = lifecycle;
         this.options = options;
         this.records = records;
+        this.failsOnDeleted = failsOnDeleted;
     }
 
     /**
@@ -98,7 +104,17 @@ public final class Consumer<K, V> {
      *     corrupt batch in the broker's log. The callback may run on an event loop and must not block
      */
     public Consumer<K, V> skipUnreadable(java.util.function.Consumer<? super KafkaException> onSkip) {
-        return new Consumer<>(client, vertx, bridge, brokers, lifecycle, options, records.skipping(onSkip));
+        return new Consumer<>(
+                client, vertx, bridge, brokers, lifecycle, options, records.skipping(onSkip), failsOnDeleted);
+    }
+
+    /**
+     * Returns a consumer whose streams fail with an {@link OffsetOutOfRangeException} if records were deleted before they
+     * were read, as by retention. By default, a stream logs and counts such offsets, and continues after them. It has
+     * no effect on share groups, whose positions only the broker knows.
+     */
+    public Consumer<K, V> failOnDeletedRecords() {
+        return new Consumer<>(client, vertx, bridge, brokers, lifecycle, options, records, true);
     }
 
     /**
@@ -132,7 +148,14 @@ public final class Consumer<K, V> {
     private <L, W> Consumer<L, W> decoding(
             DeserializationExceptionOrigin part, Function<ConsumerRecord<K, V>, Uni<ConsumerRecord<L, W>>> step) {
         return new Consumer<>(
-                client, vertx, bridge, brokers, lifecycle, options, new AsyncRecords<>(bridge, records, part, step));
+                client,
+                vertx,
+                bridge,
+                brokers,
+                lifecycle,
+                options,
+                new AsyncRecords<>(bridge, records, part, step),
+                failsOnDeleted);
     }
 
     /** Decodes a record of a stream, and waits while the decoder's service is down. The item is null if the record is skipped. */
@@ -167,18 +190,25 @@ public final class Consumer<K, V> {
                 reader -> offsets(reader, topic, start)
                         .map(from -> begun(() -> {
                             reader.addAll(topic, from);
-                            steering.begin(bridge, new OffsetLookup(brokers), reader);
+                            if (!reader.hasEnded()) {
+                                steering.begin(bridge, new OffsetLookup(brokers), reader);
+                            }
                         })),
-                steering);
+                steering,
+                false);
     }
 
     /**
-     * Like {@link #read(String, Start)}, but completes at the end offsets that the topic has when the stream starts.
+     * Like {@link #read(String, Start)}, but completes at the end offsets that the topic has when the stream starts. It
+     * fails if it cannot reach them, and a graceful close waits for it.
      */
     public Multi<ConsumerRecord<K, V>> readToEnd(String topic, Start start) {
-        return stream(reader -> offsets(reader, topic, start)
-                .compose(from -> whileOpen(reader, () -> new OffsetLookup(brokers).find(from.keySet(), Start.latest()))
-                        .map(to -> begun(() -> reader.add(from, to)))));
+        return stream(
+                reader -> offsets(reader, topic, start).compose(from -> whileOpen(
+                                reader, () -> new OffsetLookup(brokers).find(from.keySet(), Start.latest()))
+                        .map(to -> begun(() -> reader.add(from, to)))),
+                null,
+                true);
     }
 
     /** Reads the given partitions, starting at these offsets. */
@@ -226,17 +256,29 @@ public final class Consumer<K, V> {
     }
 
     private Multi<ConsumerRecord<K, V>> stream(Function<Reader, Future<Void>> begin) {
-        return stream(begin, null);
+        return stream(begin, null, false);
     }
 
-    private Multi<ConsumerRecord<K, V>> stream(Function<Reader, Future<Void>> begin, @Nullable Steering steering) {
-        return Multi.createFrom().deferred(() -> {
-            Context caller = bridge.caller();
-            Reader reader = reader(Fetcher.Owner.USER);
+    private Multi<ConsumerRecord<K, V>> stream(
+            Function<Reader, Future<Void>> begin, @Nullable Steering steering, boolean isSnapshot) {
+        return Multi.createFrom().context(subscriber -> {
+            Reader reader = reader(Fetcher.Owner.USER, "");
+            if (isSnapshot) {
+                reader.expectEnd();
+            }
+            Operation operation = client.operations().stream(subscriber, reader);
+            Context caller = operation.caller();
+            Supplier<Future<List<RawRecords>>> next =
+                    steering == null ? reader::next : () -> steering.fresh(reader::next);
+            // An endless stream also waits while the topic is quiet, which is no trouble of the client.
             Multi<List<RawRecords>> portions = portions(
-                            caller,
-                            () -> lifecycle.open(reader, caller).compose(open -> begin.apply(reader)),
-                            steering == null ? reader::next : () -> steering.fresh(reader::next))
+                            operation.request(() ->
+                                    lifecycle.open(reader, caller).compose(open -> reader.begin(begin.apply(reader)))),
+                            isSnapshot
+                                    ? operation.request(next)
+                                    : operation.step(() -> next.get().onFailure(ClientTrouble::classify)))
+                    .onTermination()
+                    .invoke(operation::end)
                     .onTermination()
                     .invoke(() -> bridge.own().runOnContext(ended -> {
                         if (steering != null) {
@@ -268,8 +310,18 @@ public final class Consumer<K, V> {
                                         : null))));
     }
 
-    private Reader reader(Fetcher.Owner owner) {
-        return new Reader(vertx, brokers, options, owner, records::skips);
+    /** @param group empty for a stream without a group */
+    private Reader reader(Fetcher.Owner owner, String group) {
+        Reader reader = new Reader(vertx, brokers, options, owner, records::skips);
+        reader.onDeleted((partition, from, next) -> {
+            if (failsOnDeleted) {
+                throw new OffsetOutOfRangeException(
+                        "offsets %d to %d of %s were deleted before they were read; to continue, start at the earliest offset"
+                                .formatted(from, next - 1, partition));
+            }
+            client.failureLog(group).deleted(partition, from, next);
+        });
+        return reader;
     }
 
     /**
@@ -297,12 +349,12 @@ public final class Consumer<K, V> {
     private Multi<Delivery<K, V>> deliveries(Membership membership) {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
-            Reader reader = reader(Fetcher.Owner.GROUP);
+            Reader reader = reader(Fetcher.Owner.GROUP, membership.group());
             GroupMember member = new GroupMember(
                     vertx, bridge, caller, brokers, options, reader, membership.settings(), WorkTerms.DEFAULT);
             Multi<List<GroupMember.Delivered>> portions = portions(
                             caller,
-                            () -> lifecycle.open(member, caller).map(open -> begun(() -> begin(member, membership))),
+                            () -> lifecycle.join(member, caller).map(open -> begun(() -> begin(member, membership))),
                             member::next)
                     .onTermination()
                     .call(() -> bridge.uni(caller, () -> {
@@ -363,7 +415,7 @@ public final class Consumer<K, V> {
             Context caller = bridge.caller();
             SharingMember member = new SharingMember(vertx, brokers, group, List.of(topics));
             Multi<List<SharingSession.Acquired>> portions = portions(
-                            caller, () -> lifecycle.open(member, caller).map(open -> begun(member::join)), member::next)
+                            caller, () -> lifecycle.join(member, caller).map(open -> begun(member::join)), member::next)
                     .onTermination()
                     .call(() -> bridge.uni(caller, () -> member.leave().onComplete(left -> lifecycle.ended(member))));
             if (records instanceof TypedRecords<K, V> typed) {
@@ -477,7 +529,7 @@ public final class Consumer<K, V> {
         Processing.Strategy<K, V> strategy = Objects.requireNonNull(plan.strategy());
         return Uni.createFrom().deferred(() -> {
             Context caller = bridge.caller();
-            Reader reader = reader(Fetcher.Owner.GROUP);
+            Reader reader = reader(Fetcher.Owner.GROUP, plan.membership().group());
             GroupMember member = new GroupMember(
                     vertx,
                     bridge,
@@ -493,10 +545,10 @@ public final class Consumer<K, V> {
                     records,
                     client.writer(),
                     client.failureLog(plan.membership().group()),
-                    new CallThreads());
+                    plan.threads());
             String group = plan.membership().group();
             Object subscription = plan.membership().settings().subscription();
-            return bridge.uni(caller, () -> lifecycle.open(member, caller).compose(open -> {
+            return bridge.uni(caller, () -> lifecycle.join(member, caller).compose(open -> {
                         lifecycle.restarted(subscription);
                         begin(member, plan.membership());
                         return strategy.run(plan, member, each);
@@ -527,9 +579,12 @@ public final class Consumer<K, V> {
 
     /** Emits portions of records, and requests each one only after the previous one has been consumed. */
     private <T> Multi<List<T>> portions(Context caller, Supplier<Future<Void>> begin, Supplier<Future<List<T>>> next) {
-        return bridge.uni(caller, begin).onItem().transformToMulti(begun -> Multi.createBy()
-                .repeating()
-                .uni(() -> bridge.uni(caller, next))
-                .whilst(portion -> !portion.isEmpty()));
+        return portions(bridge.uni(caller, begin), bridge.uni(caller, next));
+    }
+
+    private static <T> Multi<List<T>> portions(Uni<Void> begin, Uni<List<T>> next) {
+        return begin.onItem()
+                .transformToMulti(
+                        begun -> Multi.createBy().repeating().uni(() -> next).whilst(portion -> !portion.isEmpty()));
     }
 }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.net.Gateway;
-import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.net.Operations;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CurrentValues<K, V> {
 
-    private final Bridge bridge;
+    private final Operations operations;
     private final Gateway gateway;
     private final Serializer<K> keys;
     private final Deserializer<V> values;
 
-    CurrentValues(Bridge bridge, Gateway gateway, Serializer<K> keys, Deserializer<V> values) {
-        this.bridge = bridge;
+    CurrentValues(Operations operations, Gateway gateway, Serializer<K> keys, Deserializer<V> values) {
+        this.operations = operations;
         this.gateway = gateway;
         this.keys = keys;
         this.values = values;
@@ -60,7 +60,8 @@ public final class CurrentValues<K, V> {
             }
             String path = "/v1/topics/" + URLEncoder.encode(topic, UTF_8) + "/value?keyBase64="
                     + URLEncoder.encode(Base64.getEncoder().encodeToString(keyBytes), UTF_8);
-            return bridge.uni(() -> gateway.get(path))
+            return operations
+                    .read(operation -> gateway.get(operation, path))
                     .map(body -> body.getJsonObject("record"))
                     .onItem()
                     .ifNotNull()

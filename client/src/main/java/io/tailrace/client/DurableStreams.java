@@ -2,13 +2,16 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.net.Operation;
+import io.tailrace.client.internal.net.Operations;
 import io.tailrace.client.internal.net.StreamRequests;
-import io.tailrace.client.internal.runtime.Bridge;
 import io.tailrace.protocol.durable.StreamReply;
 import io.tailrace.protocol.durable.StreamReply.Status;
 import io.tailrace.protocol.durable.StreamRequest;
 import io.tailrace.protocol.durable.StreamSettings;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -54,7 +57,7 @@ public final class DurableStreams<V> {
         }
     }
 
-    private final Bridge bridge;
+    private final Operations operations;
     private final StreamRequests requests;
     private final String topic;
     private final StreamSettings settings;
@@ -62,32 +65,58 @@ public final class DurableStreams<V> {
     private final Deserializer<V> deserializer;
 
     DurableStreams(
-            Bridge bridge,
+            Operations operations,
             StreamRequests requests,
             String topic,
-            String contentType,
+            StreamSettings settings,
             Serializer<V> serializer,
             Deserializer<V> deserializer) {
-        this.bridge = bridge;
+        this.operations = operations;
         this.requests = requests;
         this.topic = topic;
-        this.settings = StreamSettings.of(contentType);
+        this.settings = settings;
         this.serializer = serializer;
         this.deserializer = deserializer;
     }
 
+    /**
+     * Returns a view whose new streams expire after this time without a read or a write. A stream that exists keeps its
+     * lifetime.
+     *
+     * @param idle is rounded up to whole seconds, and replaces a time from {@link #expiringAt}
+     */
+    public DurableStreams<V> expiringAfter(Duration idle) {
+        if (idle.isNegative() || idle.isZero()) {
+            throw new IllegalArgumentException("expiringAfter takes a positive time, not " + idle);
+        }
+        return withLifetime(idle.minusNanos(1).toSeconds() + 1, StreamSettings.NEVER);
+    }
+
+    /** Like {@link #expiringAfter}, for streams that expire at this time even while they are in use. */
+    public DurableStreams<V> expiringAt(Instant time) {
+        return withLifetime(StreamSettings.NEVER, Math.max(0, time.toEpochMilli()));
+    }
+
+    private DurableStreams<V> withLifetime(long ttlSeconds, long expiresAtMs) {
+        StreamSettings changed = new StreamSettings(settings.contentType(), ttlSeconds, expiresAtMs);
+        return new DurableStreams<>(operations, requests, topic, changed, serializer, deserializer);
+    }
+
     /** Creates an empty stream, which readers can follow at once. Returns false if the stream exists. */
     public Uni<Boolean> create(String name) {
-        return appendIf(name, ABSENT, List.of());
+        return operations.writeInSteps(
+                "DurableStreams.create", operation -> write(operation, conditional(name, ABSENT, List.of())));
     }
 
     /** Appends a message, which must not be empty, and creates the stream if it is missing. */
     public Uni<Void> append(String name, V value) {
-        return Uni.createFrom().deferred(() -> {
+        return operations.writeInSteps("DurableStreams.append", operation -> {
             StreamRequest append = appending(name, List.of(value));
             StreamRequest create = StreamRequest.create(topic, name, settings, append.messages())
                     .withCondition(ABSENT);
-            return bridge.uni(() -> requests.appendOrCreate(append, create)).replaceWithVoid();
+            return operation
+                    .request(() -> requests.appendOrCreate(operation, append, create))
+                    .replaceWithVoid();
         });
     }
 
@@ -98,25 +127,34 @@ public final class DurableStreams<V> {
      * @return false if the stream has changed
      */
     public Uni<Boolean> appendIf(String name, String version, List<V> values) {
-        return Uni.createFrom().deferred(() -> {
-            if (version.isEmpty()) {
-                throw new IllegalArgumentException("the version must not be empty");
-            }
-            StreamRequest request = version.equals(ABSENT)
-                    ? StreamRequest.create(topic, name, settings, serialize(values))
-                    : appending(name, values);
-            return write(request.withCondition(version));
-        });
+        return operations.writeInSteps(
+                "DurableStreams.appendIf", operation -> write(operation, conditional(name, version, values)));
+    }
+
+    private StreamRequest conditional(String name, String version, List<V> values) {
+        if (version.isEmpty()) {
+            throw new IllegalArgumentException("the version must not be empty");
+        }
+        StreamRequest request = version.equals(ABSENT)
+                ? StreamRequest.create(topic, name, settings, serialize(values))
+                : appending(name, values);
+        return request.withCondition(version);
     }
 
     /**
      * Appends the value that a function computes from the last message, and returns it. If another writer is faster, the
-     * function runs again, so it must have no side effects.
+     * function runs again, so it must have no side effects. The updates of one client to a stream run one after the other.
      */
     public Uni<V> update(String name, Function<Optional<V>, V> change) {
-        Uni<Optional<V>> attempt = last(name).chain(last -> {
+        return operations.writeInSteps("DurableStreams.update", operation -> operation
+                .request(() -> requests.awaitEarlierUpdates(operation, StreamRequest.head(topic, name)))
+                .chain(() -> update(operation, name, change)));
+    }
+
+    private Uni<V> update(Operation operation, String name, Function<Optional<V>, V> change) {
+        Uni<Optional<V>> attempt = pages(operation, name, StreamRequest.LAST).chain(last -> {
             V next = change.apply(last.values().stream().findFirst());
-            return appendIf(name, last.version(), List.of(next))
+            return write(operation, conditional(name, last.version(), List.of(next)))
                     .map(isWritten -> isWritten ? Optional.of(next) : Optional.empty());
         });
         // Unlike a recursion, a retry does not grow the chain of operators while a key is contended.
@@ -128,7 +166,19 @@ public final class DurableStreams<V> {
 
     /** Ends a stream for good, which its readers see. Returns false if there is no such stream. */
     public Uni<Boolean> close(String name) {
-        return write(appending(name, List.of()).withClose(true));
+        return operations.writeInSteps(
+                "DurableStreams.close",
+                operation -> write(operation, appending(name, List.of()).withClose(true)));
+    }
+
+    /**
+     * Deletes a stream with its messages, if it exists. Consumers of the topic get a tombstone. If a response is lost,
+     * the retry also deletes a stream of this name that another client has created meanwhile.
+     */
+    public Uni<Void> delete(String name) {
+        return operations.write(
+                "DurableStreams.delete", operation -> requests.write(operation, StreamRequest.delete(topic, name))
+                        .mapEmpty());
     }
 
     /** Returns the last message, if there is one, with the stream's version. */
@@ -146,11 +196,16 @@ public final class DurableStreams<V> {
      * retention has removed some of them.
      */
     public Uni<Messages<V>> read(String name, String after) {
+        return operations.readInSteps(operation -> pages(operation, name, after));
+    }
+
+    private Uni<Messages<V>> pages(Operation operation, String name, String after) {
         return Uni.createFrom().deferred(() -> {
             List<V> values = new ArrayList<>();
             AtomicReference<String> next = new AtomicReference<>(after.equals(ABSENT) ? StreamRequest.START : after);
-            return bridge.uni(
-                            () -> requests.send(StreamRequest.read(topic, name, Objects.requireNonNull(next.get()), 0)))
+            return operation
+                    .request(() -> requests.send(
+                            operation, StreamRequest.read(topic, name, Objects.requireNonNull(next.get()), 0)))
                     .invoke(page -> {
                         page.messages()
                                 .forEach(it -> values.add(deserializer.deserialize(topic, new RecordHeaders(), it)));
@@ -176,8 +231,9 @@ public final class DurableStreams<V> {
                 .toList();
     }
 
-    private Uni<Boolean> write(StreamRequest request) {
-        return bridge.uni(() -> requests.write(request))
+    private Uni<Boolean> write(Operation operation, StreamRequest request) {
+        return operation
+                .request(() -> requests.write(operation, request))
                 .map(StreamReply::status)
                 .map(Status::isSuccess);
     }

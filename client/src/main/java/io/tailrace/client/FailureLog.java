@@ -10,6 +10,8 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,9 +21,9 @@ import org.slf4j.LoggerFactory;
  */
 final class FailureLog {
 
-    /** Is notified of each retry, dead letter and skipped record, so that {@link ClientMeters} can count them. */
+    /** Adds to a counter of {@link ClientMeters}. It is called on any context. */
     interface Listener {
-        void onStep(Step step, String group, String topic);
+        void count(String counter, String group, String topic, long amount);
     }
 
     /** Named after RecordWork rather than this class, because applications may have that name in their log settings. */
@@ -40,14 +42,60 @@ final class FailureLog {
 
     private long nextRetryLineNanos = System.nanoTime();
     private long unloggedRetries;
+    private long nextUnsubscribedLineNanos = System.nanoTime();
 
     FailureLog(String group, List<Listener> listeners) {
         this.group = group;
         this.listeners = listeners;
     }
 
+    String group() {
+        return group;
+    }
+
+    private void count(String counter, String topic, long amount) {
+        listeners.forEach(listener -> listener.count(counter, group, topic, amount));
+    }
+
+    private static String counter(Step step) {
+        if (step instanceof OnFailure.Retry) {
+            return "tailrace.client.retries";
+        }
+        if (step instanceof OnFailure.Recover) {
+            return "tailrace.client.recovered";
+        }
+        return step instanceof OnFailure.DeadLetter ? "tailrace.client.dead.letters" : "tailrace.client.skipped";
+    }
+
+    /** Reports offsets that were deleted before a stream read them. Thread-safe. */
+    void deleted(TopicPartition partition, long from, long next) {
+        count("tailrace.client.deleted.unread", partition.topic(), next - from);
+        log.warn(
+                "{}offsets {} to {} of {} were deleted before they were read, for example by retention; continuing at {}",
+                group.isEmpty() ? "" : "group " + group + ": ",
+                from,
+                next - 1,
+                partition,
+                next);
+    }
+
+    void unsubscribed(ConsumerRecord<?, ?> record, String write) {
+        count("tailrace.client.unsubscribed.writes", record.topic(), 1);
+        long now = System.nanoTime();
+        if (now - nextUnsubscribedLineNanos >= 0) {
+            nextUnsubscribedLineNanos = now + RETRY_LINE_INTERVAL_NANOS;
+            log.warn(
+                    "group {}: the work on offset {} of {}-{} has called {}, but has not subscribed to its result, so nothing was written; await the Uni in blocking work, or else return it",
+                    group,
+                    record.offset(),
+                    record.topic(),
+                    record.partition(),
+                    write);
+        }
+    }
+
     void report(Step step, RawRecord record, Throwable failure) {
-        listeners.forEach(listener -> listener.onStep(step, group, record.topic()));
+        count(counter(step), record.topic(), 1);
         if (step instanceof OnFailure.Retry retry) {
             logRetry(retry, record, failure);
         } else if (step instanceof OnFailure.DeadLetter letter) {

@@ -4,6 +4,7 @@ package io.tailrace.client;
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.consume.AsyncRecords;
 import io.tailrace.client.internal.produce.SendTimeoutException;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import java.time.Duration;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.apache.kafka.common.errors.RecordDeserializationException;
 /**
  * A rule for records whose work fails in a {@link Processing}. Immutable. Start with a factory method, add steps with {@link #then}, and add
  * rules for certain exceptions with {@link #when}. After the last step the processing fails, and the record is delivered again when it
- * restarts. No rule applies to a {@link Producer#send} that fails in an outage of the brokers: such work is repeated
+ * restarts. No rule applies to the client's own trouble, such as an outage or a refused login: such work is repeated
  * until it succeeds.
  *
  * <pre>{@code
@@ -72,12 +73,9 @@ public final class OnFailure {
 
         /** Counts a failure, and returns the action to take: retry, dead letter, callback, skip or stop. */
         Step add(OnFailure rules, Throwable failure) {
-            boolean isOutage = failure instanceof AsyncRecords.UnavailableException
-                    || !(failure instanceof RecordDeserializationException)
-                            && SendTimeoutException.isRetriableSend(failure);
             OnFailure rule;
             try {
-                rule = isOutage ? OUTAGE : rules.ruleFor(failure);
+                rule = isOutage(failure) ? OUTAGE : rules.ruleFor(failure);
             } catch (Throwable broken) {
                 FailureLog.brokenRule(failure, broken);
                 return new Stop();
@@ -117,6 +115,13 @@ public final class OnFailure {
     private OnFailure(List<Step> steps, List<Case> cases) {
         this.steps = steps;
         this.cases = cases;
+    }
+
+    /** Returns true for the client's own trouble, which never counts against a record. */
+    static boolean isOutage(Throwable failure) {
+        return failure instanceof AsyncRecords.UnavailableException
+                || !(failure instanceof RecordDeserializationException)
+                        && (SendTimeoutException.isRetriableSend(failure) || ClientTrouble.hasCaused(failure));
     }
 
     private static OnFailure of(Step step) {
@@ -159,7 +164,7 @@ public final class OnFailure {
      * processing fails.
      *
      * @param callback must not block, and must take the key and value types of the processing. It gets a record that
-     *     cannot be deserialized without key and value; the {@link RecordDeserializationException} has the bytes
+     *     cannot be deserialized without its value, and without its key if that is unreadable; the {@link RecordDeserializationException} has the bytes
      */
     public static <K, V> OnFailure recover(BiFunction<ConsumerRecord<K, V>, Throwable, ? extends Uni<?>> callback) {
         return of(new Recover((record, failure, call) -> call.subscribe(callback.apply(typed(record), failure))));

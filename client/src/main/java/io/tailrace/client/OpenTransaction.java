@@ -4,9 +4,11 @@ package io.tailrace.client;
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.produce.Outgoing;
 import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.runtime.CallScope;
 import io.tailrace.client.internal.transaction.TransactedOffsets;
 import io.tailrace.client.internal.transaction.Transactor.Transaction;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -34,10 +36,21 @@ public final class OpenTransaction<K, V> {
 
     private final Target target;
     private final Function<ProducerRecord<K, V>, Outgoing> encoder;
+    private final boolean isBlocking;
 
     OpenTransaction(Target target, Function<ProducerRecord<K, V>, Outgoing> encoder) {
+        this(target, encoder, false);
+    }
+
+    private OpenTransaction(Target target, Function<ProducerRecord<K, V>, Outgoing> encoder, boolean isBlocking) {
+        this.isBlocking = isBlocking;
         this.target = target;
         this.encoder = encoder;
+    }
+
+    /** Returns a view for blocking work, whose sends start at once. */
+    OpenTransaction<K, V> blocking() {
+        return new OpenTransaction<>(target, encoder, true);
     }
 
     /** Returns a view whose writes go directly to the open transaction. */
@@ -46,7 +59,7 @@ public final class OpenTransaction<K, V> {
         Target direct = new Target() {
             @Override
             public Uni<RecordMetadata> write(Outgoing record) {
-                return bridge.uni(() -> txn.write(record));
+                return Uni.createFrom().deferred(() -> bridge.uni(bridge.caller(), () -> txn.write(record)));
             }
 
             @Override
@@ -60,9 +73,19 @@ public final class OpenTransaction<K, V> {
     /**
      * Sends the record on each subscription, like {@link Producer#send}. Consumers see it when the transaction commits.
      * If the write fails, the transaction is aborted, even if the application recovers from the failure.
+     *
+     * <p>In {@link BlockingWork.InTransaction}, this method sends the record at once, and the commit waits for it. Await
+     * the result only if the work needs the offset.
      */
     public Uni<RecordMetadata> send(ProducerRecord<K, V> record) {
-        return Uni.createFrom().deferred(() -> target.write(encoder.apply(record)));
+        if (isBlocking) {
+            CompletableFuture<RecordMetadata> written =
+                    target.write(encoder.apply(record)).subscribeAsCompletionStage();
+            return CallScope.watch(Uni.createFrom().completionStage(written::copy));
+        }
+        return CallScope.expectSubscription(
+                "OpenTransaction.send",
+                CallScope.watch(Uni.createFrom().deferred(() -> target.write(encoder.apply(record)))));
     }
 
     /**

@@ -64,6 +64,7 @@ public final class Processing<K, V> {
         private @Nullable Duration stallTimeout;
         private Duration revokeTimeout = WorkTerms.DEFAULT.revokeTimeout();
         private long maxBufferedBytes = DEFAULT_MAX_BUFFERED_BYTES;
+        private boolean isOnVirtualThreads;
 
         private Plan(Membership membership, @Nullable Strategy<K, V> strategy) {
             this.membership = membership;
@@ -81,6 +82,7 @@ public final class Processing<K, V> {
             copy.stallTimeout = stallTimeout;
             copy.revokeTimeout = revokeTimeout;
             copy.maxBufferedBytes = maxBufferedBytes;
+            copy.isOnVirtualThreads = isOnVirtualThreads;
             return copy;
         }
 
@@ -95,6 +97,10 @@ public final class Processing<K, V> {
 
         int parallelism() {
             return parallelism == null ? DEFAULT_PARALLELISM : parallelism;
+        }
+
+        CallThreads threads() {
+            return new CallThreads(isOnVirtualThreads);
         }
 
         int maxCalls() {
@@ -193,9 +199,18 @@ public final class Processing<K, V> {
     public Processing<K, V> blocking(BlockingWork<? super ConsumerRecord<K, V>> work) {
         if (plan.kind != Kind.RECORDS) {
             throw new IllegalStateException(
-                    "blocking takes single records outside of transactions; for batches, use inBlockingBatches");
+                    "blocking takes single records outside of transactions; for batches, use inBlockingBatches, and for transactions inBlockingTransactions");
         }
         return with(Kind.RECORDS, oneByOne((one, call) -> call.runBlocking(work, one.get(0))));
+    }
+
+    /**
+     * Runs blocking work on virtual threads, from Java 21 on. That suits thousands of parallel calls, but not JDBC: the
+     * interrupt of a virtual thread closes its socket, so a cancelled call returns while its statement still runs, and
+     * may overwrite the result of a later record.
+     */
+    public Processing<K, V> onVirtualThreads() {
+        return with(next -> next.isOnVirtualThreads = true);
     }
 
     private static void requirePositive(String method, Duration timeout) {
@@ -248,7 +263,7 @@ public final class Processing<K, V> {
     /**
      * Cancels a call of the work that takes longer, and passes a {@link org.apache.kafka.common.errors.TimeoutException} to the {@linkplain
      * #onFailure failure rule}. By default there is no limit. In transactions the default is the producer's transaction timeout, and the
-     * time starts again with each completed send. A call that times out because it waits for a send in an outage is
+     * time starts again with each completed send. A call that times out because it waits for the brokers is
      * repeated, and does not reach the rule. {@link BlockingWork} is interrupted, and its key waits until it has returned.
      */
     public Processing<K, V> withTimeout(Duration timeout) {
@@ -352,9 +367,14 @@ public final class Processing<K, V> {
     public <L, W> Processing<K, V> inTransactions(
             Producer<L, W> producer,
             BiFunction<? super ConsumerRecord<K, V>, OpenTransaction<L, W>, ? extends Uni<?>> work) {
-        return with(Kind.TRANSACTIONS, (chosen, member, each) -> new TransactedRun<>(
-                        chosen, member, each, producer, 1, (one, transaction) -> work.apply(one.get(0), transaction))
-                .run());
+        return transactions(producer, 1, (one, tx, call) -> call.subscribe(work.apply(one.get(0), tx)));
+    }
+
+    /** Like {@link #inTransactions}, with a plain method that may block. Its sends need no subscription. */
+    public <L, W> Processing<K, V> inBlockingTransactions(
+            Producer<L, W> producer, BlockingWork.InTransaction<? super ConsumerRecord<K, V>, L, W> work) {
+        return transactions(
+                producer, 1, (one, tx, call) -> call.runBlocking(open -> work.accept(one.get(0), open), tx.blocking()));
     }
 
     /**
@@ -369,9 +389,26 @@ public final class Processing<K, V> {
             int records,
             BiFunction<? super List<ConsumerRecord<K, V>>, OpenTransaction<L, W>, ? extends Uni<?>> work) {
         requirePositive("inTransactionalBatches", records);
-        return with(Kind.TRANSACTIONS, (chosen, member, each) -> new TransactedRun<>(
-                        chosen, member, each, producer, records, work::apply)
-                .run());
+        return transactions(producer, records, (batch, tx, call) -> call.subscribe(work.apply(batch, tx)));
+    }
+
+    /** Like {@link #inTransactionalBatches}, with a plain method that may block. Its sends need no subscription. */
+    public <L, W> Processing<K, V> inBlockingTransactionalBatches(
+            Producer<L, W> producer,
+            int records,
+            BlockingWork.InTransaction<? super List<ConsumerRecord<K, V>>, L, W> work) {
+        requirePositive("inBlockingTransactionalBatches", records);
+        return transactions(
+                producer,
+                records,
+                (batch, tx, call) -> call.runBlocking(open -> work.accept(batch, open), tx.blocking()));
+    }
+
+    private <L, W> Processing<K, V> transactions(
+            Producer<L, W> producer, int records, TransactedRun.Work<K, V, L, W> work) {
+        return with(
+                Kind.TRANSACTIONS,
+                (chosen, member, each) -> new TransactedRun<>(chosen, member, each, producer, records, work).run());
     }
 
     /**

@@ -3,16 +3,21 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.subscription.Cancellable;
+import io.tailrace.client.internal.net.Operations;
 import io.tailrace.client.internal.produce.Outgoing;
 import io.tailrace.client.internal.produce.SendQueue;
 import io.tailrace.client.internal.produce.StreamWriter;
 import io.tailrace.client.internal.produce.Writer;
 import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.runtime.CallScope;
 import io.tailrace.client.internal.runtime.Traces;
 import io.tailrace.client.internal.transaction.TransactedWork;
 import io.tailrace.client.internal.transaction.Transactor;
 import io.vertx.core.Context;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -33,6 +38,7 @@ public final class Producer<K, V> {
     static final Duration DEFAULT_TRANSACTION_TIMEOUT = Duration.ofSeconds(45);
 
     private final Bridge bridge;
+    private final Operations operations;
     private final Writer writer;
     private final SendQueue<K, V> sending;
     private final Serializer<K> keys;
@@ -47,12 +53,26 @@ public final class Producer<K, V> {
         Transactor of(@Nullable String id, Duration timeout);
     }
 
-    Producer(Bridge bridge, Writer writer, Serializer<K> keys, Serializer<V> values, Transactions transactions) {
-        this(bridge, writer, keys, values, transactions, transactions.of(null, DEFAULT_TRANSACTION_TIMEOUT));
+    Producer(
+            Bridge bridge,
+            Operations operations,
+            Writer writer,
+            Serializer<K> keys,
+            Serializer<V> values,
+            Transactions transactions) {
+        this(
+                bridge,
+                operations,
+                writer,
+                keys,
+                values,
+                transactions,
+                transactions.of(null, DEFAULT_TRANSACTION_TIMEOUT));
     }
 
     private Producer(
             Bridge bridge,
+            Operations operations,
             Writer writer,
             Serializer<K> keys,
             Serializer<V> values,
@@ -61,6 +81,7 @@ public final class Producer<K, V> {
         this.transactions = transactions;
         this.transactor = transactor;
         this.bridge = bridge;
+        this.operations = operations;
         this.writer = writer;
         this.sending = new SendQueue<>(bridge, writer, this::encode);
         this.keys = keys;
@@ -81,9 +102,12 @@ public final class Producer<K, V> {
      */
     public Uni<RecordMetadata> send(ProducerRecord<K, V> record) {
         Traces traces = bridge.traces();
-        return traces.isOn()
-                ? Uni.createFrom().deferred(() -> traces.send(bridge.caller(), record, () -> sending.send(record)))
-                : sending.send(record);
+        return CallScope.expectSubscription(
+                "Producer.send",
+                traces.isOn()
+                        ? Uni.createFrom()
+                                .deferred(() -> traces.send(bridge.caller(), record, () -> sending.send(record)))
+                        : sending.send(record));
     }
 
     /**
@@ -94,11 +118,12 @@ public final class Producer<K, V> {
      *     as in {@link #send}, or if the client closes first. Records in flight may still be written
      */
     public Uni<Long> sendAll(Multi<ProducerRecord<K, V>> records) {
-        return Uni.createFrom().deferred(() -> {
-            Context caller = bridge.caller();
-            StreamWriter<ProducerRecord<K, V>> stream = new StreamWriter<>(bridge.own(), caller, writer, this::encode);
-            return bridge.uni(caller, () -> {
-                        caller.runOnContext(begin -> records.subscribe().withSubscriber(stream));
+        return operations.feed("Producer.sendAll", operation -> {
+            StreamWriter<ProducerRecord<K, V>> stream =
+                    new StreamWriter<>(bridge.own(), operation, writer, this::encode);
+            return operation
+                    .step(() -> {
+                        operation.runOnCaller(() -> records.subscribe().withSubscriber(stream));
                         return stream.end();
                     })
                     .onCancellation()
@@ -129,8 +154,64 @@ public final class Producer<K, V> {
         return inTransactionWith(txn -> work.apply(OpenTransaction.of(bridge, txn, this::encode)));
     }
 
+    /**
+     * Like {@link #inTransaction}, but runs the work on the calling thread, and returns after the commit. Its sends need
+     * no subscription.
+     *
+     * <pre>{@code
+     * producer.inBlockingTransaction(tx -> {
+     *     tx.send(new ProducerRecord<>("accounts", "alice", "-5"));
+     *     tx.send(new ProducerRecord<>("accounts", "bob", "+5"));
+     * });
+     * }</pre>
+     *
+     * @throws CompletionException with a checked exception as its cause, as {@code await()} does.
+     *     After an interrupt, a commit that has begun may still succeed
+     * @throws IllegalStateException on an event loop
+     */
+    public void inBlockingTransaction(BlockingWork<? super OpenTransaction<K, V>> work) {
+        if (Context.isOnEventLoopThread()) {
+            throw new IllegalStateException("inBlockingTransaction would block an event loop; use inTransaction");
+        }
+        CompletableFuture<OpenTransaction<K, V>> begun = new CompletableFuture<>();
+        CompletableFuture<Void> returned = new CompletableFuture<>();
+        CompletableFuture<Void> committed = new CompletableFuture<>();
+        CallScope scope = CallScope.current();
+        // The context of a worker verticle would deliver nothing while this thread waits.
+        Cancellable transaction = inTransaction(tx -> {
+                    begun.complete(tx.blocking());
+                    return Uni.createFrom().completionStage(returned);
+                })
+                .runSubscriptionOn(task -> bridge.own().runOnContext(there -> CallScope.run(scope, task)))
+                .subscribe()
+                .with(committed::complete, failure -> {
+                    begun.completeExceptionally(failure);
+                    committed.completeExceptionally(failure);
+                });
+        try {
+            OpenTransaction<K, V> tx =
+                    Uni.createFrom().completionStage(begun).await().indefinitely();
+            try {
+                work.accept(tx);
+                if (Thread.currentThread().isInterrupted()) {
+                    throw new InterruptedException("the transaction was interrupted");
+                }
+                returned.complete(null);
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                throw new CompletionException(interrupted);
+            } catch (Exception failure) {
+                returned.completeExceptionally(failure);
+            }
+            Uni.createFrom().completionStage(committed).await().indefinitely();
+        } finally {
+            transaction.cancel();
+        }
+    }
+
     <T> Uni<T> inTransactionWith(Function<Transactor.Transaction, Uni<T>> work) {
-        return Uni.createFrom().deferred(() -> new TransactedWork(bridge, bridge.caller(), transactor).run(work));
+        return operations.writeInSteps(
+                "Producer.inTransaction", operation -> new TransactedWork(bridge, operation, transactor).run(work));
     }
 
     OpenTransaction<K, V> sendingTo(OpenTransaction.Target target) {
@@ -153,7 +234,7 @@ public final class Producer<K, V> {
      * @param atMost the transaction timeout; the default is 45 seconds
      */
     public Producer<K, V> withTransactions(String id, Duration atMost) {
-        return new Producer<>(bridge, writer, keys, values, transactions, transactions.of(id, atMost));
+        return new Producer<>(bridge, operations, writer, keys, values, transactions, transactions.of(id, atMost));
     }
 
     private Outgoing encode(ProducerRecord<K, V> record) {

@@ -14,6 +14,7 @@ import io.vertx.core.Context;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -46,12 +47,15 @@ record RecordWork<K, V>(
                         .collect(Collectors.toCollection(ArrayList::new)));
     }
 
-    /** Starts the callback with which a rule ends. It gets an unreadable record without key and value. */
+    /** Starts the callback with which a rule ends. It gets an unreadable record without its value, and if need be without its key. */
     void recover(Call call, RawRecord raw, OnFailure.Recovery recovery) {
+        RawRecord keyOnly = new RawRecord(raw.origin(), raw.offset(), raw.timestamp(), raw.headers(), raw.key(), null);
         RawRecord empty = new RawRecord(raw.origin(), raw.offset(), raw.timestamp(), raw.headers(), null, null);
         call.start(
                 raw,
                 records.decodeAll(List.of(raw))
+                        .onFailure(RecordDeserializationException.class)
+                        .recoverWithUni(() -> records.decodeAll(List.of(keyOnly)))
                         .onFailure(RecordDeserializationException.class)
                         .recoverWithUni(() -> records.decodeAll(List.of(empty))),
                 (one, same) -> recovery.step().callback().start(one.get(0), recovery.failure(), same));
@@ -87,8 +91,18 @@ record RecordWork<K, V>(
      * @param onEnd receives the failure that ends the processing, or null if the record may be acknowledged
      */
     void giveUp(Step step, RawRecord record, AckLedger ledger, Throwable failure, Consumer<@Nullable Throwable> onEnd) {
+        giveUp(step, record, ledger::isLost, failure, onEnd);
+    }
+
+    /** @param isLost returns true once the record belongs to another member */
+    void giveUp(
+            Step step,
+            RawRecord record,
+            BooleanSupplier isLost,
+            Throwable failure,
+            Consumer<@Nullable Throwable> onEnd) {
         if (step instanceof OnFailure.DeadLetter letter) {
-            writeLetter(letter, record, ledger, failure, new OnFailure.History(), onEnd);
+            writeLetter(letter, record, isLost, failure, new OnFailure.History(), onEnd);
 
         } else {
             failures.report(step, record, failure);
@@ -100,7 +114,7 @@ record RecordWork<K, V>(
     private void writeLetter(
             OnFailure.DeadLetter step,
             RawRecord record,
-            AckLedger ledger,
+            BooleanSupplier isLost,
             Throwable failure,
             OnFailure.History writes,
             Consumer<@Nullable Throwable> onEnd) {
@@ -110,12 +124,12 @@ record RecordWork<K, V>(
             if (cause == null) {
                 failures.report(step, record, failure);
                 onEnd.accept(null);
-            } else if (ledger.isLost()) {
+            } else if (isLost.getAsBoolean()) {
                 onEnd.accept(null); // a lost partition ignores the acknowledgement
-            } else if (DeadLetters.isRetriable(cause)
+            } else if ((DeadLetters.isRetriable(cause) || OnFailure.isOutage(cause))
                     && writes.add(OnFailure.OUTAGE, cause) instanceof OnFailure.Retry retry) {
                 failures.report(retry, record, cause);
-                after(retry.pause(), () -> writeLetter(step, record, ledger, failure, writes, onEnd));
+                after(retry.pause(), () -> writeLetter(step, record, isLost, failure, writes, onEnd));
             } else {
                 onEnd.accept(failures.unwritten(record, failure, step.topic(), cause));
             }
@@ -126,11 +140,16 @@ record RecordWork<K, V>(
      * Builds the dead letters to try for a record, from the one with the most headers to the one with the fewest. They
      * have the current time, because retention would delete the letter of an old record at once.
      */
-    static List<Outgoing> letters(String topic, RawRecord record, Throwable failure) {
+    List<Outgoing> letters(String topic, RawRecord record, Throwable failure) {
         byte[] key = Utils.toNullableArray(record.key());
         byte[] value = Utils.toNullableArray(record.value());
         return DeadLetters.headers(
-                        record.headers(), record.topicPartition(), record.offset(), record.timestamp(), failure)
+                        record.headers(),
+                        failures.group(),
+                        record.topicPartition(),
+                        record.offset(),
+                        record.timestamp(),
+                        failure)
                 .stream()
                 .map(headers -> new Outgoing(
                         topic, null, Producer.currentTimestamp(), key, value, headers.toArray(new Header[0])))

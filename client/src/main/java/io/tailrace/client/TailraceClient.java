@@ -3,12 +3,11 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.admin.HealthCheck;
-import io.tailrace.client.internal.consume.GroupMember;
-import io.tailrace.client.internal.consume.SharingMember;
 import io.tailrace.client.internal.consume.TypedRecords;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Gateway;
 import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.net.Operations;
 import io.tailrace.client.internal.net.StreamRequests;
 import io.tailrace.client.internal.produce.Idempotence;
 import io.tailrace.client.internal.produce.IdentitySource;
@@ -17,6 +16,7 @@ import io.tailrace.client.internal.runtime.Bridge;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.tailrace.client.internal.transaction.TransactionSession;
 import io.tailrace.client.internal.transaction.Transactor;
+import io.tailrace.protocol.durable.StreamSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -58,6 +58,7 @@ public final class TailraceClient {
     private final ClientOptions options;
     private final Brokers brokers;
     private final Lifecycle lifecycle;
+    private final Operations operations;
     private final StreamRequests streamRequests;
     private final Vertx vertx;
     private final VertxInternals internals;
@@ -72,7 +73,9 @@ public final class TailraceClient {
         this.options = options;
         this.brokers = new Brokers(vertx, internals, options, options.security().forConnections());
         this.lifecycle = new Lifecycle(vertx, brokers);
-        this.streamRequests = new StreamRequests(brokers);
+        this.streamRequests = new StreamRequests(bridge.own(), brokers);
+        this.operations = new Operations(bridge, lifecycle);
+        brokers.onOutage(bridge::noteOutage);
         this.unhook = internals.beforeClose(done -> bridge.own().runOnContext(go -> lifecycle
                 .closeWithVertx()
                 .eventually(() -> closeGateways())
@@ -86,7 +89,11 @@ public final class TailraceClient {
 
     /** Creates a producer. Each producer has its own batches, sequence numbers and buffer limit. */
     public <K, V> Producer<K, V> producer(Serializer<K> keys, Serializer<V> values) {
-        return new Producer<>(bridge, writer(), keys, values, this::transactor);
+        return new Producer<>(bridge, operations, writer(), keys, values, this::transactor);
+    }
+
+    Operations operations() {
+        return operations;
     }
 
     Writer writer() {
@@ -108,7 +115,8 @@ public final class TailraceClient {
     }
 
     public <K, V> Consumer<K, V> consumer(Deserializer<K> keys, Deserializer<V> values) {
-        return new Consumer<>(this, vertx, bridge, brokers, lifecycle, options, new TypedRecords<>(keys, values, null));
+        return new Consumer<>(
+                this, vertx, bridge, brokers, lifecycle, options, new TypedRecords<>(keys, values, null), false);
     }
 
     /**
@@ -126,7 +134,7 @@ public final class TailraceClient {
                         bridge.own(),
                         brokers,
                         options.security().forConnections()));
-        return new CurrentValues<>(bridge, gateway, keys, values);
+        return new CurrentValues<>(operations, gateway, keys, values);
     }
 
     /**
@@ -136,7 +144,8 @@ public final class TailraceClient {
      */
     public <V> DurableStreams<V> durableStreams(
             String topic, String contentType, Serializer<V> serializer, Deserializer<V> deserializer) {
-        return new DurableStreams<>(bridge, streamRequests, topic, contentType, serializer, deserializer);
+        return new DurableStreams<>(
+                operations, streamRequests, topic, StreamSettings.of(contentType), serializer, deserializer);
     }
 
     /**
@@ -188,7 +197,7 @@ public final class TailraceClient {
 
     /** Returns the operations on topics, settings, groups and offsets. */
     public Admin admin() {
-        return new Admin(bridge, brokers);
+        return new Admin(operations, brokers);
     }
 
     /**
@@ -200,8 +209,7 @@ public final class TailraceClient {
      *     too, and have left their groups
      */
     public Uni<Void> leaveGroups(Duration timeout) {
-        return bridge.uni(() ->
-                lifecycle.finish(stream -> stream instanceof GroupMember || stream instanceof SharingMember, timeout));
+        return bridge.uni(() -> lifecycle.leaveGroups(timeout));
     }
 
     /**
@@ -213,9 +221,9 @@ public final class TailraceClient {
     }
 
     /**
-     * Closes gracefully. Streams stop delivering, and the client waits for the acknowledgements of delivered and of
-     * sent records. It then commits, leaves the groups and completes the streams. Work that remains after the timeout
-     * fails, as with {@link #close()}.
+     * Closes gracefully, in three steps. Members of groups finish their running work, commit and leave; that work can still use
+     * the whole client. Then endless readers complete. Last, the client waits for {@code readToEnd}, for other
+     * started operations, and for sent records. Work that remains after the timeout fails, as with {@link #close()}.
      *
      * @param atMost the total timeout. A quarter of it, at most five seconds, is reserved for leaving the groups
      */

@@ -25,10 +25,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
@@ -47,6 +47,11 @@ import org.slf4j.LoggerFactory;
  */
 final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
 
+    /** Like {@link Call.Work}, with the call's view of the transaction. */
+    interface Work<K, V, L, W> {
+        void start(List<ConsumerRecord<K, V>> records, OpenTransaction<L, W> transaction, Call call);
+    }
+
     private static final Logger log = LoggerFactory.getLogger(TransactedRun.class);
     private static final Duration TICK = Duration.ofMillis(50);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
@@ -57,7 +62,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
     private final RecordWork<K, V> records;
     private final Producer<L, W> producer;
     private final int batchSize;
-    private final BiFunction<List<ConsumerRecord<K, V>>, OpenTransaction<L, W>, Uni<?>> work;
+    private final Work<K, V, L, W> work;
     private final Promise<Void> end = Promise.promise();
     private final PortionReader portions;
     private final Map<AckLedger, Backlog> backlogs = new LinkedHashMap<>();
@@ -67,6 +72,9 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
 
     /** The calls that count against the parallelism. */
     private final Set<WorkCall> running = new LinkedHashSet<>();
+
+    /** The number of cancelled calls that have not returned. They keep their slots. */
+    private int cancelledCalls;
 
     private @Nullable TransactionPace pace;
     private @Nullable RunTransaction transaction;
@@ -89,7 +97,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
             RecordWork<K, V> records,
             Producer<L, W> producer,
             int batchSize,
-            BiFunction<List<ConsumerRecord<K, V>>, OpenTransaction<L, W>, Uni<?>> work) {
+            Work<K, V, L, W> work) {
         this.plan = plan;
         this.onFailure = plan.onFailure().equals(OnFailure.DEFAULT)
                 ? OnFailure.stop().when(TransactedRun::isRetriable, OnFailure.retryForever(RETRY_PAUSE, RETRY_PAUSE))
@@ -113,6 +121,11 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
                 || failure instanceof CommitFailedException
                 || failure instanceof TransactionAbortableException
                 || failure instanceof OutOfOrderSequenceException;
+    }
+
+    /** Like {@link #isRetriable}, for a failure of the transaction itself. A refused login is an outage. */
+    private static boolean isTemporary(Throwable failure) {
+        return isRetriable(failure) || failure instanceof AuthenticationException;
     }
 
     // Input
@@ -190,7 +203,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
             stop();
         } else if (open != null) {
             isAdvancing = true;
-            boolean isTurnOver = startTasks(open, plan.parallelism());
+            boolean isTurnOver = startTasks(open, plan.parallelism() - cancelledCalls);
             if (!isTurnOver && isDeadlocked()) {
                 isTurnOver = startTasks(open, running.size() + 1);
             }
@@ -215,7 +228,8 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
      * One task must then start beyond the limit, before the empty transaction commits: no event would begin another.
      */
     private boolean isDeadlocked() {
-        return running.size() >= plan.parallelism()
+        return cancelledCalls < plan.parallelism()
+                && running.size() >= plan.parallelism() - cancelledCalls
                 && running.stream().allMatch(call -> !call.isAttached && call.isSending());
     }
 
@@ -269,7 +283,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
                 invocation.start(
                         task.records.get(0),
                         records.decode(task.records, task.failures),
-                        (input, same) -> same.subscribe(work.apply(input, producer.sendingTo(call))));
+                        (input, same) -> work.start(input, producer.sendingTo(call), same));
             }
         } else {
             write(call);
@@ -291,7 +305,10 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
         Duration timeout = plan.timeout() != null || pace == null ? plan.timeout() : pace.timeout();
         for (WorkCall call : List.copyOf(running)) {
             if (timeout != null && !call.isCancelled() && call.silentNanos(now) > timeout.toNanos()) {
-                failed(call, RecordWork.timedOut(timeout));
+                Throwable late = call.timeOut(timeout, now);
+                if (late != null) {
+                    failed(call, late);
+                }
             }
         }
         dropCancelled();
@@ -333,6 +350,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
     private void returned(WorkCall call, @Nullable Throwable failure) {
         if (call.equals(call.task.cancelledCall)) {
             call.task.cancelledCall = null;
+            cancelledCalls--;
             call.task.backlog.ledger.giveUp();
             call.task.backlog.offerAgain(call.task);
             wake(call.task.backlog);
@@ -388,7 +406,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
             call.acknowledged(output, result.result());
             write(call);
             wake(call.task.backlog);
-        } else if (isRetriable(result.cause()) || result.cause() instanceof ProducerFencedException) {
+        } else if (isTemporary(result.cause()) || result.cause() instanceof ProducerFencedException) {
             open.fail(result.cause());
         } else if (letter != null) {
             letterFailed(call.task, letter, result.cause());
@@ -424,6 +442,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
             call.cancel();
             if (call.isRunning()) {
                 task.cancelledCall = call;
+                cancelledCalls++;
                 task.isSuspect = true;
                 task.backlog.ledger.retain();
             }
@@ -471,7 +490,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
                     task,
                     step instanceof OnFailure.DeadLetter letter
                             ? new WorkCall.Letter(
-                                    letter.topic(), failure, RecordWork.letters(letter.topic(), first, failure))
+                                    letter.topic(), failure, records.letters(letter.topic(), first, failure))
                             : null);
         }
         wake(task.backlog);
@@ -521,7 +540,7 @@ final class TransactedRun<K, V, L, W> implements PortionReader.Receiver {
                 || ended != null && ended.isAbortPlanned()
                 || end.future().isComplete()) {
             resume();
-        } else if (isRetriable(failure)) {
+        } else if (isTemporary(failure)) {
             log.warn(
                     "group {}: a transaction has failed and is repeated: {}",
                     plan.membership().group(),

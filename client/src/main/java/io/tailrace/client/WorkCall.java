@@ -7,6 +7,7 @@ import io.tailrace.client.internal.transaction.TransactedOffsets;
 import io.tailrace.client.internal.transaction.Transactor.Transaction;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -106,6 +107,17 @@ final class WorkCall implements OpenTransaction.Target {
     /** Returns true while the application's code runs, which it may still do after a cancellation. */
     boolean isRunning() {
         return running != null && running.isRunning();
+    }
+
+    /** Returns the failure of a call that has been silent for too long, or null if it gets more time. */
+    @Nullable
+    Throwable timeOut(Duration limit, long now) {
+        if (running == null) {
+            return RecordWork.timedOut(limit);
+        }
+        long graceNanos = running.takeGraceNanos(limit);
+        progressNanos = now - limit.toNanos() + graceNanos;
+        return graceNanos > 0 ? null : running.timeoutFailure(limit);
     }
 
     boolean isCancelled() {

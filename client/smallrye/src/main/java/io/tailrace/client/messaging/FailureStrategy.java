@@ -88,7 +88,12 @@ final class FailureStrategy {
         String topic = channel.text("dead-letter-queue.topic", "dead-letter-topic-" + channel.plainName());
         return DeadLetters.sendFirstThatFits(
                         DeadLetters.headers(
-                                record.headers(), partition(record), record.offset(), record.timestamp(), cause),
+                                record.headers(),
+                                channel.text("group.id", ""),
+                                partition(record),
+                                record.offset(),
+                                record.timestamp(),
+                                cause),
                         headers -> deadLetters.send(
                                 new ProducerRecord<>(topic, null, record.key(), record.value(), headers)))
                 .onFailure(DeadLetters::isRetriable)

@@ -7,6 +7,7 @@ import io.tailrace.client.internal.consume.GroupCommits;
 import io.tailrace.client.internal.consume.OffsetLookup;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Connections;
+import io.tailrace.client.internal.net.Operation;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.HashMap;
@@ -48,9 +49,9 @@ public final class GroupRequests {
     private final Brokers brokers;
     private final RequestRetries requests;
 
-    public GroupRequests(Brokers brokers) {
+    public GroupRequests(Brokers brokers, Operation operation) {
         this.brokers = brokers;
-        this.requests = new RequestRetries(brokers);
+        this.requests = new RequestRetries(brokers, operation);
     }
 
     /**
@@ -58,7 +59,7 @@ public final class GroupRequests {
      * again, because those of a failed node move to the others.
      */
     public Future<Set<String>> names() {
-        return brokers.withRetries(() -> brokers.members().compose(nodes -> {
+        return requests.retry(() -> brokers.members().compose(nodes -> {
             List<Future<ListGroupsResponseData>> asked =
                     nodes.keySet().stream().map(this::groupsOf).toList();
             return Future.all(asked).map(all -> {
@@ -164,7 +165,7 @@ public final class GroupRequests {
     }
 
     public Future<Map<TopicPartition, Long>> committed(String group) {
-        return brokers.withRetries(() -> commits(group).committed(List.of()));
+        return requests.retry(() -> commits(group).committed(List.of()));
     }
 
     public Future<Map<TopicPartition, Long>> lag(String group) {
@@ -180,7 +181,13 @@ public final class GroupRequests {
         return new OffsetLookup(brokers).find(partitions, Start.latest());
     }
 
+    public Future<Void> skip(String group, TopicPartition partition, long offset) {
+        return requests.write(
+                () -> brokers.coordinator(group), () -> commits(group).skip(partition, offset));
+    }
+
     public Future<Void> reset(String group, Map<TopicPartition, Long> offsets) {
-        return brokers.withRetries(() -> commits(group).reset(offsets));
+        return requests.write(
+                () -> brokers.coordinator(group), () -> commits(group).reset(offsets));
     }
 }

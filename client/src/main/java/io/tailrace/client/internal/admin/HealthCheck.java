@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -65,7 +67,11 @@ public final class HealthCheck {
         brokers.overdueNodes().forEach(node -> checks.add(checkOverdue(node)));
         Future<Void> reached = Retries.within(vertx, TIMEOUT, brokers.reach());
         Future<List<String>> stalls = lifecycle.stalls(TIMEOUT);
-        return Future.join(Future.join(checks), reached, stalls)
+        return Future.join(
+                        Future.join(checks),
+                        reached,
+                        stalls,
+                        Retries.within(vertx, TIMEOUT, brokers.retryRefusedLogin()))
                 .transform(done -> Future.succeededFuture(health(
                         checks.stream().anyMatch(Future::succeeded) ? null : reached.cause(),
                         stalls.result(),
@@ -129,6 +135,7 @@ public final class HealthCheck {
         List<String> troubles = new ArrayList<>();
         if (unreachable == null) {
             problems.forEach((problem, affected) -> troubles.add(problem + names(affected)));
+            Optional.ofNullable(brokers.refusedLogin()).ifPresent(troubles::add);
         } else if (unreachable instanceof TimeoutException) {
             troubles.add("no broker responds within " + TIMEOUT.toMillis() + " ms: " + brokers.addresses());
         } else {
@@ -139,12 +146,15 @@ public final class HealthCheck {
             troubles.add((stalls.size() - MAX_NAMES) + " more partitions make no progress");
         }
         List<Lifecycle.Failure> failures = lifecycle.failures();
-        failures.forEach(failure -> troubles.add("group " + failure.group() + " has stopped: " + failure.reason()));
+        failures.forEach(failure -> troubles.add(failure.subject() + " has stopped: " + failure.reason()));
         return new ClientHealth(
                 troubles.stream().reduce((first, second) -> first + "; " + second),
                 reading,
                 unreachable == null,
-                failures.stream().map(Lifecycle.Failure::group).collect(Collectors.toUnmodifiableSet()));
+                failures.stream()
+                        .map(Lifecycle.Failure::group)
+                        .filter(Objects::nonNull)
+                        .collect(Collectors.toUnmodifiableSet()));
     }
 
     private static String names(Set<String> affected) {

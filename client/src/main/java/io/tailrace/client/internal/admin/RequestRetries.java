@@ -3,6 +3,7 @@ package io.tailrace.client.internal.admin;
 
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Connection;
+import io.tailrace.client.internal.net.Operation;
 import io.tailrace.client.internal.runtime.Retries;
 import io.vertx.core.Future;
 import java.util.function.Function;
@@ -16,9 +17,24 @@ import org.jspecify.annotations.Nullable;
 final class RequestRetries {
 
     private final Brokers brokers;
+    private final Operation operation;
 
-    RequestRetries(Brokers brokers) {
+    RequestRetries(Brokers brokers, Operation operation) {
+        this.operation = operation;
         this.brokers = brokers;
+    }
+
+    /** Retries an attempt while the operation lasts. */
+    <T> Future<T> retry(Supplier<Future<T>> attempt) {
+        return brokers.withRetries(() -> operation.unlessEnded(attempt));
+    }
+
+    /** Like {@link #retry}, for a write that begins at once on the connection. */
+    <T> Future<T> write(Supplier<Future<Connection>> whom, Supplier<Future<T>> write) {
+        return retry(() -> whom.get().compose(connected -> {
+            operation.beforeSend();
+            return write.get();
+        }));
     }
 
     /** @param refusal returns the error in a response, or null */
@@ -27,8 +43,12 @@ final class RequestRetries {
             ApiMessage request,
             int version,
             Function<R, @Nullable Throwable> refusal) {
-        return brokers.withRetries(() -> whom.get()
-                        .compose(connection -> connection.<R>ask(request, version))
+        return brokers.withRetries(() -> operation
+                        .unlessEnded(whom)
+                        .compose(connection -> {
+                            operation.beforeSend();
+                            return connection.<R>ask(request, version);
+                        })
                         .compose(response -> {
                             Throwable no = refusal.apply(response);
                             return no == null

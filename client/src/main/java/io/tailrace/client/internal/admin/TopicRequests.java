@@ -8,6 +8,7 @@ import io.tailrace.client.internal.consume.OffsetLookup;
 import io.tailrace.client.internal.net.Brokers;
 import io.tailrace.client.internal.net.Connection;
 import io.tailrace.client.internal.net.Connections;
+import io.tailrace.client.internal.net.Operation;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,24 +68,24 @@ public final class TopicRequests {
     private final Brokers brokers;
     private final RequestRetries requests;
 
-    public TopicRequests(Brokers brokers) {
+    public TopicRequests(Brokers brokers, Operation operation) {
         this.brokers = brokers;
-        this.requests = new RequestRetries(brokers);
+        this.requests = new RequestRetries(brokers, operation);
     }
 
     public Future<Set<String>> names() {
-        return brokers.withRetries(() -> brokers.partitions(List.of())).map(Map::keySet);
+        return requests.retry(() -> brokers.partitions(List.of())).map(Map::keySet);
     }
 
     public Future<List<Node>> nodes() {
-        return brokers.withRetries(brokers::members).map(nodes -> List.copyOf(nodes.values()));
+        return requests.retry(brokers::members).map(nodes -> List.copyOf(nodes.values()));
     }
 
     public Future<TopicDescription> describe(String name) {
-        return brokers.withRetries(() -> brokers.describe(name)).compose(topic -> {
+        return requests.retry(() -> brokers.describe(name)).compose(topic -> {
             Throwable refusal = RequestRetries.refusal(topic.errorCode(), "there is no topic " + name);
             return refusal == null
-                    ? brokers.withRetries(brokers::members).map(nodes -> description(topic, nodes))
+                    ? requests.retry(brokers::members).map(nodes -> description(topic, nodes))
                     : Future.failedFuture(refusal);
         });
     }

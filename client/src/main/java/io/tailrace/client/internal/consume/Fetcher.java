@@ -56,6 +56,11 @@ public final class Fetcher {
         GROUP
     }
 
+    /** Hears of offsets that were deleted before the stream read them. It throws to fail the stream. */
+    public interface DeletionListener {
+        void onDeleted(TopicPartition partition, long from, long next);
+    }
+
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Fetcher");
     private static final int FETCH_BY_NAME_VERSION = 12;
     private static final int FETCH_BY_ID_VERSION = 13;
@@ -91,6 +96,7 @@ public final class Fetcher {
     /** The topics with a metadata request in flight. */
     private final Set<String> metadataInFlight = new HashSet<>();
 
+    private DeletionListener deletions = (partition, from, next) -> {};
     private @Nullable String followedTopic;
     private int partitionsSeen;
     private long shortWaitsUntilMs;
@@ -133,6 +139,10 @@ public final class Fetcher {
         if (!id.equals(Uuid.ZERO_UUID)) {
             topicIds.put(topic, id);
         }
+    }
+
+    void onDeleted(DeletionListener listener) {
+        deletions = listener;
     }
 
     Uuid topicId(String topic) {
@@ -386,7 +396,7 @@ public final class Fetcher {
     }
 
     /**
-     * Handles OFFSET_OUT_OF_RANGE. Records that retention has deleted are skipped. An offset beyond the end means that
+     * Handles OFFSET_OUT_OF_RANGE. Records that retention has deleted are reported and skipped. An offset beyond the end means that
      * the application chose a wrong one, or that the log was truncated.
      */
     private void reposition(PartitionCursor cursor) {
@@ -416,8 +426,15 @@ public final class Fetcher {
     private Future<Long> validOffset(PartitionCursor cursor) {
         return offsets.find(cursor.partition, Start.earliest())
                 .compose(first -> cursor.offset < first
-                        ? Future.succeededFuture(first)
+                        ? Future.succeededFuture(afterDeleted(cursor, first))
                         : offsets.find(cursor.partition, Start.latest()).map(end -> beyond(cursor, first, end)));
+    }
+
+    private long afterDeleted(PartitionCursor cursor, long first) {
+        if (!cursor.isOver && !ended) {
+            deletions.onDeleted(cursor.partition, cursor.offset, Math.min(first, cursor.endOffset));
+        }
+        return first;
     }
 
     private long beyond(PartitionCursor cursor, long first, long end) {

@@ -83,6 +83,20 @@ public final class FinishedOffsets {
         return at == 0 ? "" : header + Base64.getEncoder().encodeToString(bits.toByteArray());
     }
 
+    /** Returns the commit that also counts the record at the committed offset as finished. */
+    static AckLedger.Commit skip(long committed, @Nullable String metadata) {
+        FinishedOffsets before = decode(committed, metadata);
+        long[] left = before.unfinishedFrom(committed + 1).toArray();
+        // The offset moves by one only, because the next owner must still check the list against the records.
+        return new AckLedger.Commit(
+                committed + 1,
+                left.length == 0
+                        ? ""
+                        : new FinishedOffsets(left, before.maxEpoch, before.maxTimestamp)
+                                .encode(committed + 1, MAX_CHARS),
+                0);
+    }
+
     /** Reads the metadata of a commit. Any text that another program has written means that nothing is finished. */
     static FinishedOffsets decode(long committed, @Nullable String metadata) {
         String start = PREFIX + committed + ":";

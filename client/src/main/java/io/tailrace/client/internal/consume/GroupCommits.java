@@ -378,6 +378,32 @@ public final class GroupCommits {
     public Future<Void> reset(Map<TopicPartition, Long> targets) {
         Map<TopicPartition, AckLedger.Commit> positions = new HashMap<>();
         targets.forEach((partition, offset) -> positions.put(partition, new AckLedger.Commit(offset, "", 0)));
+        return overwrite(positions);
+    }
+
+    /** Moves a group without members past the record at its committed offset. Later records that are finished stay so. */
+    public Future<Void> skip(TopicPartition partition, long offset) {
+        return committed(List.of(partition), null, (held, failure) -> {}).compose(positions -> {
+            Position now = positions.get(partition);
+            if (now != null && now.offset() > offset) {
+                return Future.succeededFuture(); // an earlier attempt may have lost its response
+            }
+            Future<Long> first =
+                    now == null ? offsets.findNow(partition, Start.earliest()) : Future.succeededFuture(now.offset());
+            return first.compose(
+                    position -> offsets.findNow(partition, Start.latest()).compose(end -> {
+                        if (position != offset || offset >= end) {
+                            throw new IllegalArgumentException(
+                                    "offset %d is not the first unfinished record of %s: group %s is at %d, and the partition ends at %d"
+                                            .formatted(offset, partition, group, position, end));
+                        }
+                        return overwrite(
+                                Map.of(partition, FinishedOffsets.skip(offset, now == null ? null : now.metadata())));
+                    }));
+        });
+    }
+
+    private Future<Void> overwrite(Map<TopicPartition, AckLedger.Commit> positions) {
         return brokers.coordinator(group)
                 .compose(connection -> connection.<OffsetCommitResponseData>ask(
                         new OffsetCommitRequestData().setGroupId(group).setTopics(topics(positions)),

@@ -9,6 +9,7 @@ import io.tailrace.client.internal.net.Lifecycle;
 import io.tailrace.client.internal.records.RawRecords;
 import io.tailrace.client.internal.runtime.PendingPoll;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,10 +60,15 @@ public final class Reader implements Lifecycle.Part, Steerable {
     private final FetchBuffer arrived = new FetchBuffer();
     private final Fetcher fetcher;
     private final Predicate<KafkaException> skips;
+    private final Promise<Void> begun = Promise.promise();
     private final PendingPoll<List<RawRecords>> poll = new PendingPoll<>();
     private BiConsumer<String, TopicView> onRecreated = this::restart;
     private @Nullable Throwable failure;
     private int portionBytes = PORTION_BYTES;
+
+    /** Completes when the subscriber of a snapshot has all records, or has left. Null for an endless stream. */
+    private @Nullable Promise<Void> snapshot;
+
     private boolean isBounded;
     private boolean ended;
 
@@ -90,6 +96,21 @@ public final class Reader implements Lifecycle.Part, Steerable {
     /** Returns the id that the topic is bound to, or {@link Uuid#ZERO_UUID}. */
     Uuid topicId(String topic) {
         return fetcher.topicId(topic);
+    }
+
+    public void onDeleted(Fetcher.DeletionListener listener) {
+        fetcher.onDeleted(listener);
+    }
+
+    /** Declares, before the end offsets are known, that the stream must reach them or fail. */
+    public void expectEnd() {
+        snapshot = Promise.promise();
+    }
+
+    /** Returns the result of the lookup of the start, or succeeds when the reader ends first. {@link #next} then tells how it has ended. */
+    public Future<Void> begin(Future<Void> lookup) {
+        lookup.onSuccess(begun::tryComplete).onFailure(begun::tryFail);
+        return begun.future();
     }
 
     /** Lets a group member handle recreated topics, in place of {@link #restart}. */
@@ -215,11 +236,17 @@ public final class Reader implements Lifecycle.Part, Steerable {
     public void cancel() {
         poll.cancel();
         end();
+        if (snapshot != null) {
+            snapshot.tryComplete();
+        }
     }
 
-    /** Completes the stream after the records that it has already returned. */
+    /** Completes an endless stream after the records that it has already returned. A snapshot is read to its end. */
     @Override
     public Future<Void> finish() {
+        if (snapshot != null) {
+            return snapshot.future();
+        }
         isBounded = true;
         end();
         poll.complete(List.of());
@@ -235,7 +262,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
     /** Completes an endless stream. A bounded stream fails, because it has not reached its end. */
     @Override
     public Future<Void> stopWithVertx(Throwable cause) {
-        return isBounded ? stop(cause) : finish();
+        return isBounded || snapshot != null ? stop(cause) : finish();
     }
 
     @Override
@@ -264,6 +291,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
             cursors.clear();
             arrived.clear();
             fetcher.end();
+            begun.tryComplete();
         }
     }
 
@@ -293,7 +321,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
     }
 
     private boolean isExhausted() {
-        return isBounded && cursors.isEmpty() && arrived.isEmpty();
+        return isBounded && (ended || cursors.isEmpty() && arrived.isEmpty());
     }
 
     private void deliver() {

@@ -132,6 +132,25 @@ public final class Brokers {
                 .mapEmpty();
     }
 
+    /** Sets the listener for failed attempts to connect while the client has no connection. */
+    public void onOutage(Runnable listener) {
+        connections.onOutage(listener);
+    }
+
+    /** Describes the latest login if it was refused. Connections that logged in earlier do not show that. */
+    public @Nullable String refusedLogin() {
+        return connections.refusedLogin();
+    }
+
+    /** Repeats a refused login on a new connection, so that {@link #refusedLogin} is current in an idle client too. */
+    public Future<?> retryRefusedLogin() {
+        if (refusedLogin() == null) {
+            return Future.succeededFuture();
+        }
+        Use probe = new Use("ask");
+        return connections.to(byPreference().get(0), probe).onComplete(done -> connections.release(probe));
+    }
+
     /** Returns the listed nodes from which a response is overdue. They may be silent, or only busy. */
     public List<SocketAddress> overdueNodes() {
         return watch.overdue().stream().filter(nodes::isListed).toList();

@@ -138,12 +138,13 @@ public final class Connection {
                     return connection;
                 })
                 .compose(negotiated -> security.login()
-                        .map(login -> new SaslLogin(
-                                        vertx,
-                                        connection,
-                                        login,
-                                        () -> security.token(internals, vertx.getOrCreateContext()))
-                                .run())
+                        .map(fixed -> security.current(fixed, internals, vertx.getOrCreateContext())
+                                .compose(login -> new SaslLogin(
+                                                vertx,
+                                                connection,
+                                                login,
+                                                () -> security.token(internals, vertx.getOrCreateContext()))
+                                        .run()))
                         .orElseGet(() -> Future.succeededFuture(0L)))
                 .map(lifetimeMs -> {
                     connection.loginMs = lifetimeMs;

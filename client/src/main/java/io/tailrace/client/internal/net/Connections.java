@@ -2,6 +2,7 @@
 package io.tailrace.client.internal.net;
 
 import io.tailrace.client.ClientOptions;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.tailrace.protocol.time.SteadyClock;
@@ -21,7 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.DisconnectException;
+import org.apache.kafka.common.errors.NetworkException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,6 +73,9 @@ public final class Connections {
      * after 240 s, and Kafka closes them after 10 minutes.
      */
     private static final long IDLE_MS = 100_000;
+
+    /** The pause after a refused login that is retried. Each attempt costs the broker a password hash. */
+    private static final long REFUSAL_PAUSE_MS = 1_000;
 
     private record Key(SocketAddress to, Use use) {}
 
@@ -135,6 +141,11 @@ public final class Connections {
     private final Set<Link> links = new HashSet<>();
 
     private Runnable onWaiting = () -> {};
+    private Runnable onOutage = () -> {};
+    private boolean hasLoggedIn;
+
+    /** Describes the latest login if it was refused; otherwise null. */
+    private @Nullable String refusedLogin;
 
     /** The brokers whose last connection attempt failed. */
     private final Set<SocketAddress> unreachable = new HashSet<>();
@@ -158,6 +169,16 @@ public final class Connections {
     /** Sets the listener that is called when a connection begins to wait for its setup or for a response. */
     void onWaiting(Runnable listener) {
         onWaiting = listener;
+    }
+
+    /** Sets the listener that is called when a connection attempt fails while no connection is ready. */
+    void onOutage(Runnable listener) {
+        onOutage = listener;
+    }
+
+    @Nullable
+    String refusedLogin() {
+        return refusedLogin;
     }
 
     /** Returns true if a connection of this use is ready for requests. */
@@ -199,7 +220,7 @@ public final class Connections {
         }
         KafkaException misconfigured = contact.verdict(SteadyClock.nowMs());
         if (misconfigured != null) {
-            return Future.failedFuture(misconfigured);
+            return Future.failedFuture(ClientTrouble.mark(misconfigured));
         }
         if (net == null) {
             // Created here on the client's context, because Vert.x closes it with the context that creates it.
@@ -212,6 +233,8 @@ public final class Connections {
         onWaiting.run();
         connecting
                 .onSuccess(connection -> {
+                    hasLoggedIn = true;
+                    refusedLogin = null;
                     if (unreachable.remove(address)) {
                         log.info("{} can be reached again", address);
                     }
@@ -232,6 +255,9 @@ public final class Connections {
                     if (Retries.isRetriable(failure)) {
                         contact.failed(address.toString(), failure, SteadyClock.nowMs());
                     }
+                    if (links.stream().noneMatch(other -> other.ready.future().succeeded())) {
+                        onOutage.run();
+                    }
                     if (end == null && unreachable.add(address)) {
                         log.warn("cannot reach {}: {}", address, failure.toString());
                     }
@@ -239,8 +265,21 @@ public final class Connections {
         connect(vertx, net, address)
                 .compose(link::setUp)
                 .onSuccess(link.ready::tryComplete)
-                .onFailure(link.ready::tryFail);
+                .onFailure(failure -> setupFailed(link, failure));
         return connecting;
+    }
+
+    /** The brokers and a supplier never change a password at the same moment, so its refusal is retried. */
+    private void setupFailed(Link link, Throwable failure) {
+        if (failure instanceof AuthenticationException) {
+            String refusal = "the login to " + link.key.to() + " has failed: " + failure.getMessage();
+            refusedLogin = refusal;
+            if (hasLoggedIn && security.hasSuppliedPasswords()) {
+                vertx.setTimer(REFUSAL_PAUSE_MS, due -> link.ready.tryFail(new NetworkException(refusal, failure)));
+                return;
+            }
+        }
+        link.ready.tryFail(failure);
     }
 
     /** Tries each address of a host name in turn: the first may belong to a broker that is down. */

@@ -82,13 +82,13 @@ public final class Gateway {
     }
 
     /** Returns the body of a successful response. Unavailable or silent nodes are retried in turn, until the delivery timeout. */
-    public Future<JsonObject> get(String path) {
+    public Future<JsonObject> get(Operation operation, String path) {
         if (inFlight >= MAX_IN_FLIGHT) {
             return Future.failedFuture(
                     new BufferExhaustedException(MAX_IN_FLIGHT + " reads by key are in flight already"));
         }
         inFlight++;
-        return brokers.withRetries(() -> attempt(path))
+        return brokers.withRetries(() -> operation.unlessEnded(() -> attempt(path)))
                 .onComplete(done -> inFlight--)
                 .map(Gateway::bodyOf);
     }
@@ -125,8 +125,8 @@ public final class Gateway {
         }
         return login.mechanism().equals(ConnectionSecurity.OAUTHBEARER)
                 ? security.token(vertx, context).map(token -> request.putHeader("Authorization", "Bearer " + token))
-                : Future.succeededFuture(
-                        request.putHeader("Authorization", HttpRequests.basic(login.user(), login.password())));
+                : security.current(login, vertx, context)
+                        .map(now -> request.putHeader("Authorization", HttpRequests.basic(now.user(), now.password())));
     }
 
     private Future<Response> send(String url, RequestOptions request) {

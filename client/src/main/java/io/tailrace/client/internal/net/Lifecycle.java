@@ -2,6 +2,7 @@
 package io.tailrace.client.internal.net;
 
 import io.tailrace.client.ClientHealth.Reading;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.client.internal.runtime.VertxInternals;
 import io.vertx.core.Context;
@@ -17,17 +18,16 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open parts of a client, and the order in which they close. Streams close first, because their handlers may send
- * records. Writers then finish, and remaining work fails. It runs only on the client's context.
+ * The open parts of a client, and the order in which they close: members of groups, readers, other operations, writers.
+ * Each kind may use the later ones, which stay available until their turn. It runs only on the client's context.
  */
 public final class Lifecycle {
 
-    /** An open stream or writer. */
+    /** An open stream, operation or writer. */
     public interface Part {
 
         /** Starts no new work, and completes when the running work has finished. */
@@ -60,8 +60,22 @@ public final class Lifecycle {
         }
     }
 
-    /** A stream of a group that has ended with a failure. */
-    public record Failure(String group, String reason) {}
+    /**
+     * A stream that has ended with a failure.
+     *
+     * @param subject names the stream in the client's health
+     */
+    public record Failure(@Nullable String group, String subject, String reason) {
+
+        public Failure(String group, String reason) {
+            this(group, "group " + group, reason);
+        }
+
+        /** Returns the failure of a stream without a group. */
+        public static Failure of(String subject, String reason) {
+            return new Failure(null, subject, reason);
+        }
+    }
 
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_FAILURES = 100;
@@ -69,6 +83,11 @@ public final class Lifecycle {
     private final Vertx vertx;
     private final Brokers brokers;
     private final Set<Part> streams = new LinkedHashSet<>();
+
+    /** The streams that are members of groups. */
+    private final Set<Part> members = new LinkedHashSet<>();
+
+    private final Set<Part> operations = new LinkedHashSet<>();
     private final Set<Part> writers = new LinkedHashSet<>();
 
     /** For each stream whose subscriber runs on another Vert.x instance, the task that removes its close hook there. */
@@ -77,7 +96,9 @@ public final class Lifecycle {
     /** The latest failures, by the group and subscription of their streams. */
     private final Map<Object, Failure> failures = new LinkedHashMap<>();
 
+    private @Nullable Throwable membersRefused;
     private @Nullable Throwable streamsRefused;
+    private @Nullable Throwable operationsRefused;
     private @Nullable Throwable recordsRefused;
     private @Nullable Future<Void> closed;
 
@@ -87,7 +108,7 @@ public final class Lifecycle {
     }
 
     /**
-     * Registers a stream. Fails if the client is closing.
+     * Registers a reader. Fails if a closing client has left its groups.
      *
      * @param user the subscriber's context. If it belongs to another Vert.x instance, the stream ends when either
      *     instance closes
@@ -108,7 +129,27 @@ public final class Lifecycle {
         return Future.succeededFuture();
     }
 
+    /** Like {@link #open}, for a member of a group. Fails if the client is closing. */
+    public Future<Void> join(Part member, Context user) {
+        if (membersRefused != null) {
+            return Future.failedFuture(membersRefused);
+        }
+        members.add(member);
+        return open(member, user);
+    }
+
+    /** Registers an operation until {@code end} completes, or stops it if it is too late for new ones. */
+    void runsUntil(Part operation, Future<?> end) {
+        if (operationsRefused != null) {
+            var unused = operation.stop(operationsRefused);
+        } else {
+            operations.add(operation);
+            end.onComplete(done -> operations.remove(operation));
+        }
+    }
+
     public void ended(Part stream) {
+        members.remove(stream);
         streams.remove(stream);
         Runnable hook = unhook.remove(stream);
         if (hook != null) {
@@ -118,7 +159,7 @@ public final class Lifecycle {
 
     /** Keeps a failure until {@link #restarted} is called with the same subscription. A closing client keeps none. */
     public void failed(Object subscription, Failure failure) {
-        if (streamsRefused == null) {
+        if (membersRefused == null) {
             failures.put(subscription, failure);
             if (failures.size() > MAX_FAILURES) {
                 failures.remove(failures.keySet().iterator().next());
@@ -142,8 +183,8 @@ public final class Lifecycle {
 
     /** Completes after the time. Fails instead if the client is closing. */
     public Future<Void> pause(long ms) {
-        return streamsRefused != null
-                ? Future.failedFuture(streamsRefused)
+        return membersRefused != null
+                ? Future.failedFuture(membersRefused)
                 : Future.future(over -> vertx.setTimer(ms, due -> over.complete()));
     }
 
@@ -189,11 +230,11 @@ public final class Lifecycle {
     }
 
     /**
-     * Ends some streams as a graceful close does, and leaves the client open. If their work outlasts the timeout, they
+     * Ends the members of groups as a graceful close does, and leaves the client open. If their work outlasts the timeout, they
      * are stopped, and the result fails.
      */
-    public Future<Void> finish(Predicate<Part> which, Duration timeout) {
-        Set<Part> chosen = streams.stream().filter(which).collect(Collectors.toSet());
+    public Future<Void> leaveGroups(Duration timeout) {
+        Set<Part> chosen = new LinkedHashSet<>(members);
         return Retries.within(vertx, timeout, all(chosen, Part::finish)).recover(late -> {
             chosen.retainAll(streams);
             return Retries.within(vertx, LEAVE_TIMEOUT, all(chosen, stream -> stream.stop(late)))
@@ -208,25 +249,21 @@ public final class Lifecycle {
 
     private Future<Void> close(Duration timeout, Throwable cause, BiFunction<Part, Throwable, Future<Void>> stop) {
         if (closed == null) {
-            streamsRefused = cause;
+            membersRefused = ClientTrouble.mark(cause);
             boolean isGraceful = timeout.compareTo(Duration.ZERO) > 0;
             Duration toLeave = isGraceful && timeout.dividedBy(4).compareTo(LEAVE_TIMEOUT) < 0
                     ? timeout.dividedBy(4)
                     : LEAVE_TIMEOUT;
             Future<Void> finished = isGraceful
-                    ? Retries.within(
-                            vertx,
-                            timeout.minus(toLeave),
-                            all(streams, Part::finish).eventually(() -> {
-                                // A writer that lingers first takes the records that were sent before the close.
-                                Future<Void> written = all(writers, Part::finish);
-                                recordsRefused = cause;
-                                return written;
-                            }))
+                    ? Retries.within(vertx, timeout.minus(toLeave), finishInOrder(cause))
                     : Future.succeededFuture();
             closed = finished.transform(late -> {
+                        streamsRefused = cause;
+                        operationsRefused = cause;
                         recordsRefused = cause;
-                        Future<Void> written = all(writers, writer -> writer.stop(cause));
+                        Future<?> written = Future.join(
+                                all(writers, writer -> writer.stop(cause)),
+                                all(operations, operation -> operation.stop(cause)));
                         return Retries.within(
                                 vertx,
                                 toLeave,
@@ -237,12 +274,38 @@ public final class Lifecycle {
         return closed;
     }
 
+    private Future<Void> finishInOrder(Throwable cause) {
+        return all(members, Part::finish)
+                .eventually(() -> {
+                    streamsRefused = cause;
+                    Set<Part> readers = new LinkedHashSet<>(streams);
+                    readers.removeAll(members);
+                    return recordsRefused == null ? all(readers, Part::finish) : Future.<Void>succeededFuture();
+                })
+                .eventually(() -> {
+                    operationsRefused = cause;
+                    // Lingering records go out now, because a slow operation may use up the time.
+                    var unused = all(writers, Part::finish);
+                    return all(operations, Part::finish);
+                })
+                .eventually(() -> {
+                    // A writer that lingers first takes the records that were sent before the close.
+                    Future<Void> written = all(writers, Part::finish);
+                    recordsRefused = cause;
+                    return written;
+                });
+    }
+
     private static Throwable vertxIsClosed() {
         return new IllegalStateException("Vert.x is closed");
     }
 
     private static Future<Void> all(Set<Part> parts, Function<Part, Future<Void>> end) {
-        return Future.join(List.copyOf(parts).stream().map(end).toList()).mapEmpty();
+        // A part throws if its subscriber's Vert.x is closed. The others must still end.
+        return Future.join(List.copyOf(parts).stream()
+                        .map(part -> Future.succeededFuture(part).compose(end))
+                        .toList())
+                .mapEmpty();
     }
 
     public Set<String> unjoinedGroups() {

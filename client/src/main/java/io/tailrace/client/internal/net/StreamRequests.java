@@ -7,7 +7,9 @@ import io.tailrace.client.internal.net.Connections.Use;
 import io.tailrace.protocol.durable.StreamReply;
 import io.tailrace.protocol.durable.StreamRequest;
 import io.tailrace.protocol.durable.StreamWire;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,61 +39,94 @@ public final class StreamRequests {
     private static final Use STREAMS = new Use("streams");
     private static final int PRODUCE_VERSION = 9;
 
+    private final Context context;
     private final Brokers brokers;
     private final String producerId = UUID.randomUUID().toString();
 
     /** The last write of each stream that has one in flight, by topic and name. */
     private final Map<List<String>, Future<?>> lastWrites = new HashMap<>();
 
+    /** Like {@link #lastWrites}, for updates. */
+    private final Map<List<String>, Future<?>> lastUpdates = new HashMap<>();
+
     private long nextEpoch;
 
-    public StreamRequests(Brokers brokers) {
+    public StreamRequests(Context context, Brokers brokers) {
+        this.context = context;
         this.brokers = brokers;
     }
 
     /** Returns a reply that is a success, NOT_FOUND or CONDITION_FAILED. Other outcomes fail the future. */
-    public Future<StreamReply> send(StreamRequest request) {
-        return brokers.topic(request.topic(), false)
-                .compose(found -> brokers.withRetries(
-                        () -> sendOnce(request).onFailure(failure -> brokers.forget(request.topic()))));
+    public Future<StreamReply> send(Operation operation, StreamRequest request) {
+        return operation
+                .unlessEnded(() -> brokers.topic(request.topic(), false))
+                .compose(found -> brokers.withRetries(() -> operation.unlessEnded(
+                        () -> sendOnce(operation, request).onFailure(failure -> brokers.forget(request.topic())))));
     }
 
-    /** Like {@link #send}, for a creation or an append. It waits for the stream's earlier writes. */
-    public Future<StreamReply> write(StreamRequest request) {
-        return inOrder(request, () -> sendAsProducer(request));
+    /** Like {@link #send}, for a creation, an append or a deletion. It waits for the stream's earlier writes. */
+    public Future<StreamReply> write(Operation operation, StreamRequest request) {
+        return inOrder(
+                lastWrites,
+                request,
+                () -> request.operation() == StreamRequest.Operation.DELETE
+                        ? send(operation, request)
+                        : sendAsProducer(operation, request));
     }
 
     /** Appends, or creates the stream if it is missing. No later write of this client comes between the attempts. */
-    public Future<StreamReply> appendOrCreate(StreamRequest append, StreamRequest create) {
-        return inOrder(append, () -> alternate(append, create));
+    public Future<StreamReply> appendOrCreate(Operation operation, StreamRequest append, StreamRequest create) {
+        return inOrder(lastWrites, append, () -> alternate(operation, append, create));
     }
 
-    private Future<StreamReply> alternate(StreamRequest first, StreamRequest second) {
-        return sendAsProducer(first)
-                .compose(
-                        reply -> reply.status().isSuccess() ? Future.succeededFuture(reply) : alternate(second, first));
+    /** Completes when this client's earlier updates of the stream have ended. Later ones wait for this operation. */
+    public Future<Void> awaitEarlierUpdates(Operation update, StreamRequest read) {
+        Promise<Void> turn = Promise.promise();
+        var unused = inOrder(lastUpdates, read, () -> {
+            turn.complete();
+            return update.ended();
+        });
+        return turn.future();
     }
 
-    private Future<StreamReply> sendAsProducer(StreamRequest request) {
-        return send(request.withProducer(new StreamRequest.Producer(producerId, nextEpoch++, 0)));
+    private Future<StreamReply> alternate(Operation operation, StreamRequest first, StreamRequest second) {
+        return sendAsProducer(operation, first)
+                .compose(reply -> reply.status().isSuccess()
+                        ? Future.succeededFuture(reply)
+                        : alternate(operation, second, first));
     }
 
-    private Future<StreamReply> inOrder(StreamRequest request, Supplier<Future<StreamReply>> action) {
+    private Future<StreamReply> sendAsProducer(Operation operation, StreamRequest request) {
+        return send(operation, request.withProducer(new StreamRequest.Producer(producerId, nextEpoch++, 0)));
+    }
+
+    private <T> Future<T> inOrder(
+            Map<List<String>, Future<?>> last, StreamRequest request, Supplier<Future<T>> action) {
         List<String> stream = List.of(request.topic(), request.name());
-        Future<StreamReply> write =
-                lastWrites.getOrDefault(stream, Future.succeededFuture()).transform(earlier -> action.get());
-        lastWrites.put(stream, write);
-        return write.onComplete(done -> lastWrites.remove(stream, write));
+        Promise<Void> over = Promise.promise();
+        Future<?> earlier = last.getOrDefault(stream, Future.succeededFuture());
+        last.put(stream, over.future());
+        // The next action gets a new task, or a long queue of cancelled ones would overflow the stack.
+        return earlier.transform(done -> action.get())
+                .onComplete(done -> context.runOnContext(later -> {
+                    last.remove(stream, over.future());
+                    over.complete();
+                }));
     }
 
-    private Future<StreamReply> sendOnce(StreamRequest request) {
+    private Future<StreamReply> sendOnce(Operation operation, StreamRequest request) {
         ProduceRequestData produce = new ProduceRequestData().setAcks((short) -1);
         produce.unknownTaggedFields().add(new RawTaggedField(StreamWire.TAG, StreamWire.encode(request)));
         int hash = Utils.toPositive(Utils.murmur2(request.name().getBytes(UTF_8)));
         return brokers.topic(request.topic(), false)
                 .compose(topic ->
                         brokers.node(topic.leaders().get(hash % topic.leaders().size()), STREAMS))
-                .compose(connection -> connection.<ProduceResponseData>ask(produce, PRODUCE_VERSION))
+                .compose(connection -> {
+                    if (request.operation().isWrite()) {
+                        operation.beforeSend();
+                    }
+                    return connection.<ProduceResponseData>ask(produce, PRODUCE_VERSION);
+                })
                 .map(response -> checked(request, reply(response)));
     }
 
@@ -100,7 +135,9 @@ public final class StreamRequests {
                 .filter(field -> field.tag() == StreamWire.TAG)
                 .findFirst()
                 .map(field -> StreamWire.reply(field.data()))
-                .orElseThrow(() -> new UnsupportedVersionException("durable streams need Tailrace 0.4.0 or later"));
+                .orElseThrow(
+                        () -> new UnsupportedVersionException(
+                                "durable streams need Tailrace 0.4.0 or later; Apache Kafka and the test kit's InMemoryBroker have none"));
     }
 
     private static StreamReply checked(StreamRequest request, StreamReply reply) {

@@ -8,7 +8,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.function.Supplier;
 
-/** Supplies an OAUTHBEARER token for each new connection. */
+/** Supplies an OAUTHBEARER token, or a password, for each new connection. */
 public interface Tokens {
 
     /** Returns a token. The call and its result run on the client's context. */

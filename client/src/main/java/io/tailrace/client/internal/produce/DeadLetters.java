@@ -4,6 +4,8 @@ package io.tailrace.client.internal.produce;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.runtime.ClientTrouble;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -27,11 +29,18 @@ public final class DeadLetters {
      * so that the same tools can read them.
      */
     public static List<List<Header>> headers(
-            Headers own, TopicPartition partition, long offset, long timestamp, Throwable failure) {
+            Headers own, String group, TopicPartition partition, long offset, long timestamp, Throwable failure) {
         List<Header> original = List.of(own.toArray());
-        List<Header> reason = List.of(
+        List<Header> reason = new ArrayList<>(List.of(
                 header("dead-letter-exception-class-name", failure.getClass().getName()),
-                header("dead-letter-reason", shorten(String.valueOf(failure.getMessage()))));
+                header("dead-letter-reason", shorten(String.valueOf(failure.getMessage())))));
+        if (!group.isEmpty()) {
+            reason.add(header("dead-letter-group", group));
+        }
+        ClientTrouble.causes(failure).skip(1).reduce((outer, inner) -> inner).ifPresent(root -> {
+            reason.add(header("dead-letter-cause-class-name", root.getClass().getName()));
+            reason.add(header("dead-letter-cause", shorten(String.valueOf(root.getMessage()))));
+        });
         List<Header> origin = List.of(
                 header("dead-letter-topic", partition.topic()),
                 header("dead-letter-partition", Integer.toString(partition.partition())),

@@ -15,6 +15,12 @@ public final class Outgoing {
 
         void failed(Throwable cause);
 
+        /** Is called each time that the record goes to a broker. */
+        default void sent() {}
+
+        /** Is called before {@link #written}, with the size that the record had in the buffer. */
+        default void released(int sizeBytes) {}
+
         /** Returns true if the sender has cancelled the send. Thread-safe. */
         default boolean isCancelled() {
             return false;
@@ -70,6 +76,12 @@ public final class Outgoing {
         Receipt mine = receipt;
         receipt = null;
         return mine;
+    }
+
+    void sent() {
+        if (receipt != null) {
+            receipt.sent();
+        }
     }
 
     boolean isCancelled() {

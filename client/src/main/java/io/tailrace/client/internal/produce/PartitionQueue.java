@@ -78,6 +78,7 @@ public final class PartitionQueue {
         /** Notes that a broker may have received the batch. */
         void sent() {
             openAttempts++;
+            records.forEach(Outgoing::sent);
         }
 
         private boolean mayBeStored() {

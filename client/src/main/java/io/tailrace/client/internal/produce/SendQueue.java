@@ -6,8 +6,8 @@ import io.smallrye.mutiny.infrastructure.Infrastructure;
 import io.smallrye.mutiny.operators.AbstractUni;
 import io.smallrye.mutiny.subscription.UniSubscriber;
 import io.smallrye.mutiny.subscription.UniSubscription;
-import io.tailrace.client.internal.runtime.BlockingCaller;
 import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.runtime.CallScope;
 import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,7 @@ public final class SendQueue<K, V> {
 
             @Override
             public void subscribe(UniSubscriber<? super RecordMetadata> subscriber) {
-                Sent sent = new Sent(bridge.caller(), subscriber);
+                Sent sent = new Sent(bridge.caller(), CallScope.of(subscriber), subscriber);
                 subscriber.onSubscribe(sent);
                 Outgoing encoded;
                 try {
@@ -53,8 +53,12 @@ public final class SendQueue<K, V> {
                     return;
                 }
                 encoded.setReceipt(sent);
-                bridge.sendStarted(sent);
-                arrived.add(encoded);
+                Throwable refusal = sent.scope == null ? null : sent.scope.add(sent);
+                if (refusal == null) {
+                    arrived.add(encoded);
+                } else {
+                    sent.withdraw(refusal);
+                }
             }
         });
     }
@@ -80,10 +84,12 @@ public final class SendQueue<K, V> {
         }
     }
 
-    private final class Sent implements Outgoing.Receipt, UniSubscription, BlockingCaller.Send {
+    private final class Sent implements Outgoing.Receipt, UniSubscription, CallScope.Member {
 
         private final Context caller;
-        private final long startNanos = System.nanoTime();
+        private final @Nullable CallScope scope;
+        private final long startNanos;
+        private volatile boolean isInDoubt;
 
         /** Null after the report, or after cancellation. A record that may have reached a broker is still written. */
         private volatile @Nullable UniSubscriber<? super RecordMetadata> subscriber;
@@ -91,8 +97,10 @@ public final class SendQueue<K, V> {
         private @Nullable RecordMetadata where;
         private @Nullable Throwable cause;
 
-        Sent(Context caller, UniSubscriber<? super RecordMetadata> subscriber) {
+        Sent(Context caller, @Nullable CallScope scope, UniSubscriber<? super RecordMetadata> subscriber) {
             this.caller = caller;
+            this.scope = scope;
+            this.startNanos = scope == null ? 0 : System.nanoTime();
             this.subscriber = subscriber;
         }
 
@@ -121,6 +129,15 @@ public final class SendQueue<K, V> {
                 return;
             }
             subscriber = null;
+            if (scope == null) {
+                signal(waiting);
+            } else {
+                scope.remove(this, false);
+                CallScope.run(scope, () -> signal(waiting));
+            }
+        }
+
+        private void signal(UniSubscriber<? super RecordMetadata> waiting) {
             if (cause != null) {
                 waiting.onFailure(cause);
             } else {
@@ -130,15 +147,36 @@ public final class SendQueue<K, V> {
 
         @Override
         public void cancel() {
-            if (subscriber != null) {
-                bridge.sendCancelled(System.nanoTime() - startNanos);
-            }
             subscriber = null;
+            if (scope != null) {
+                scope.remove(this, true);
+            }
+        }
+
+        @Override
+        public void withdraw(@Nullable Throwable why) {
+            UniSubscriber<? super RecordMetadata> waiting = subscriber;
+            subscriber = null;
+            if (waiting != null && why != null) {
+                caller.runOnContext(there -> waiting.onFailure(why));
+            }
+        }
+
+        @Override
+        public void sent() {
+            if (scope != null) {
+                isInDoubt = true;
+            }
+        }
+
+        @Override
+        public boolean isInDoubt() {
+            return isInDoubt;
         }
 
         @Override
         public long waitNanos() {
-            return subscriber == null ? 0 : System.nanoTime() - startNanos;
+            return System.nanoTime() - startNanos;
         }
 
         @Override

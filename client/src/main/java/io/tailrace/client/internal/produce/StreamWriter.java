@@ -2,6 +2,8 @@
 package io.tailrace.client.internal.produce;
 
 import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.net.Operation;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -25,7 +27,8 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     private static final long MAX_INBOX_BYTES = 1 << 20;
 
     private final Context own;
-    private final Context source;
+    private final Operation operation;
+    private final SendWindow window;
     private final Writer writer;
     private final Function<T, Outgoing> encoder;
     private final Promise<Long> end = Promise.promise();
@@ -48,11 +51,12 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     private long written;
     private boolean isComplete;
     private boolean waitsForRoom;
+    private volatile boolean isCancelled;
 
-    /** @param source the context on which more records are requested */
-    public StreamWriter(Context own, Context source, Writer writer, Function<T, Outgoing> encoder) {
+    public StreamWriter(Context own, Operation operation, Writer writer, Function<T, Outgoing> encoder) {
         this.own = own;
-        this.source = source;
+        this.operation = operation;
+        this.window = new SendWindow(writer.timeoutMs(), SteadyClock.nowMs());
         this.writer = writer;
         this.encoder = encoder;
         this.arrived = writer.newInbox(own, this::write);
@@ -67,7 +71,9 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
         return end.future();
     }
 
+    /** Ends the stream, and withdraws the records that are not sent yet. */
     public void cancel() {
+        isCancelled = true;
         own.runOnContext(go -> fail(new CancellationException("cancelled")));
     }
 
@@ -111,7 +117,7 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
 
     private void request(int records) {
         Flow.Subscription from = Objects.requireNonNull(subscription);
-        source.runOnContext(ask -> from.request(records));
+        operation.caller().runOnContext(ask -> from.request(records));
     }
 
     @Override
@@ -133,12 +139,16 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
             return;
         }
         arrived.rearm();
+        window.advance(SteadyClock.nowMs());
         long bytes = 0;
         Outgoing next = arrived.peek();
-        for (; next != null && writer.hasRoomFor(next); next = arrived.peek()) {
+        for (; next != null && window.isOpen() && writer.hasRoomFor(next); next = arrived.peek()) {
             arrived.poll();
             bytes += next.sizeBytes;
-            inFlight++;
+            if (inFlight++ == 0) {
+                operation.setWaiting(true);
+            }
+            window.added(next.sizeBytes);
             writer.write(next);
         }
         takenBytes += bytes;
@@ -148,6 +158,12 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
                 waitsForRoom = false;
                 write();
             });
+            if (inFlight == 0 && operation.waitNanos() == 0) {
+                operation.setWaiting(true);
+            }
+            if (!window.isOpen()) {
+                writer.endLinger();
+            }
         }
         if (isComplete && arrived.isEmpty()) {
             if (inFlight == 0) {
@@ -165,9 +181,25 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     public void written(RecordMetadata where) {
         inFlight--;
         written++;
+        operation.setWaiting(inFlight > 0);
         if (inFlight == 0) {
             write();
         }
+    }
+
+    @Override
+    public void sent() {
+        operation.sent();
+    }
+
+    @Override
+    public void released(int sizeBytes) {
+        window.confirmed(sizeBytes);
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return isCancelled;
     }
 
     @Override
@@ -191,6 +223,9 @@ public final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Recei
     }
 
     private void fail(Throwable cause) {
+        if (!isCancelled) {
+            operation.setWaiting(false);
+        }
         Flow.Subscription from = subscription;
         if (end.tryFail(cause) && from != null) {
             from.cancel();

@@ -8,6 +8,7 @@ import io.tailrace.client.internal.net.Connections;
 import io.tailrace.client.internal.net.Lifecycle;
 import io.tailrace.client.internal.produce.PartitionQueue.Batch;
 import io.tailrace.client.internal.produce.PartitionQueue.Failure;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import io.tailrace.client.internal.runtime.Retries;
 import io.tailrace.protocol.ClientRack;
 import io.tailrace.protocol.time.SteadyClock;
@@ -145,6 +146,12 @@ public final class Writer implements Lifecycle.Part {
         return options.maxPendingBytes();
     }
 
+    /** Returns the shortest of the timeouts that a record in flight must meet. */
+    long timeoutMs() {
+        return Math.min(
+                options.requestTimeout().toMillis(), options.deliveryTimeout().toMillis());
+    }
+
     Lifecycle lifecycle() {
         return lifecycle;
     }
@@ -232,7 +239,11 @@ public final class Writer implements Lifecycle.Part {
         Outgoing.Receipt receipt = record.takeReceipt();
         if (receipt != null) {
             release(record.sizeBytes);
-            receipt.failed(forSender(record.topic, cause));
+            // A transaction stops its writer with the failure of the application's work.
+            receipt.failed(
+                    stopped == null
+                            ? ClientTrouble.classify(forSender(record.topic, cause))
+                            : forSender(record.topic, cause));
         }
     }
 
@@ -566,6 +577,7 @@ public final class Writer implements Lifecycle.Part {
             Outgoing.Receipt receipt = record.takeReceipt();
             if (receipt != null) {
                 release(record.sizeBytes);
+                receipt.released(record.sizeBytes);
                 receipt.written(new RecordMetadata(
                         partition,
                         result.baseOffset(),

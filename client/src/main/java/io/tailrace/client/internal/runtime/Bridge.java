@@ -2,17 +2,14 @@
 package io.tailrace.client.internal.runtime;
 
 import io.smallrye.mutiny.Uni;
-import io.smallrye.mutiny.subscription.Cancellable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Turns futures on the client's context into {@code Uni}s on the subscriber's context. Subscribers without a context get results
@@ -20,13 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Bridge {
 
-    private record CancelledSend(long waitNanos) {}
-
     private final Context own;
     private final Context forOthers;
     private final Traces traces;
-    private final Map<Thread, BlockingCaller> blockingCallers = new ConcurrentHashMap<>();
-    private volatile CancelledSend lastCancelled = new CancelledSend(0);
+    private final AtomicInteger outages = new AtomicInteger();
 
     public Bridge(VertxInternals vertx) {
         this.own = vertx.newLastingContext();
@@ -49,27 +43,18 @@ public final class Bridge {
         if (current != null) {
             return current;
         }
-        BlockingCaller blocking = blockingCaller();
-        return blocking == null ? forOthers : blocking.context;
+        CallScope scope = CallScope.current();
+        return scope == null ? forOthers : scope.context();
     }
 
-    private @Nullable BlockingCaller blockingCaller() {
-        return blockingCallers.isEmpty() ? null : blockingCallers.get(Thread.currentThread());
+    /** Notes that a connection attempt has failed while the client had no other connection. */
+    public void noteOutage() {
+        outages.incrementAndGet();
     }
 
-    /** Notes that the current thread has subscribed to a send. */
-    public void sendStarted(BlockingCaller.Send send) {
-        BlockingCaller blocking = blockingCaller();
-        if (blocking != null) {
-            blocking.latestSend = send;
-        }
-    }
-
-    /** Registers the current thread as this caller, and returns the task that undoes that. */
-    public Runnable register(BlockingCaller caller) {
-        Thread thread = Thread.currentThread();
-        blockingCallers.put(thread, caller);
-        return () -> blockingCallers.remove(thread);
+    /** Returns a number that keeps changing while the client reaches no broker. */
+    public int outages() {
+        return outages.get();
     }
 
     /** Emits the fallback if the work takes too long. It uses the JDK's timer, which a blocked event loop cannot delay. */
@@ -94,7 +79,8 @@ public final class Bridge {
      * Runs the work on the client's context for each subscription, and emits the result on the subscriber's context.
      */
     public <T> Uni<T> uni(Supplier<Future<T>> work) {
-        return Uni.createFrom().deferred(() -> uni(caller(), work));
+        return CallScope.watch(
+                Uni.createFrom().deferred(() -> uni(caller(), () -> work.get().onFailure(ClientTrouble::classify))));
     }
 
     public <T> Uni<T> uni(Context caller, Supplier<Future<T>> work) {
@@ -118,22 +104,5 @@ public final class Bridge {
                 .compose(any -> work.get())
                 .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
         return done.future();
-    }
-
-    /** Notes that a subscriber has cancelled a send after waiting this long for it. */
-    public void sendCancelled(long waitNanos) {
-        lastCancelled = new CancelledSend(waitNanos);
-    }
-
-    /**
-     * Cancels work, and returns how long it had been waiting for a send of this client, or 0. A send that another
-     * thread cancels at the same moment may be counted too.
-     */
-    @SuppressWarnings("ReferenceEquality") // each cancellation has its own instance
-    public long cancel(Cancellable work) {
-        CancelledSend before = lastCancelled;
-        work.cancel();
-        CancelledSend after = lastCancelled;
-        return after == before ? 0 : after.waitNanos();
     }
 }

@@ -2,9 +2,9 @@
 package io.tailrace.client.internal.transaction;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.net.Operation;
 import io.tailrace.client.internal.runtime.Bridge;
 import io.tailrace.client.internal.transaction.Transactor.Transaction;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.concurrent.CancellationException;
 import java.util.function.Function;
@@ -17,29 +17,31 @@ import org.jspecify.annotations.Nullable;
 public final class TransactedWork {
 
     private final Bridge bridge;
-    private final Context caller;
+    private final Operation operation;
     private final Transactor transactor;
     private @Nullable Transaction txn;
     private boolean isCancelled;
 
-    public TransactedWork(Bridge bridge, Context caller, Transactor transactor) {
+    public TransactedWork(Bridge bridge, Operation operation, Transactor transactor) {
         this.bridge = bridge;
-        this.caller = caller;
+        this.operation = operation;
         this.transactor = transactor;
     }
 
     public <T> Uni<T> run(Function<Transaction, Uni<T>> work) {
-        return bridge.uni(caller, this::begin)
+        return operation
+                .request(this::begin)
                 .onItem()
                 .transformToUni(mine -> {
-                    Uni<T> tooLate = bridge.uni(caller, () -> mine.overdue().mapEmpty());
+                    Uni<T> tooLate = operation.step(() -> mine.overdue().mapEmpty());
                     return Uni.combine()
                             .any()
                             .of(Uni.createFrom().deferred(() -> work.apply(mine)), tooLate)
                             .onItem()
-                            .call(() -> bridge.uni(caller, () -> transactor.commit(mine)))
+                            .call(() -> operation.request(() -> commit(mine)))
                             .onFailure()
-                            .recoverWithUni(cause -> bridge.uni(caller, () -> transactor.fail(mine, cause)));
+                            .recoverWithUni(
+                                    cause -> bridge.uni(operation.caller(), () -> transactor.fail(mine, cause)));
                 })
                 .onCancellation()
                 .invoke(() -> bridge.own().runOnContext(go -> cancel()));
@@ -50,6 +52,15 @@ public final class TransactedWork {
             txn = mine;
             if (isCancelled) {
                 cancel();
+            }
+        });
+    }
+
+    private Future<Void> commit(Transaction mine) {
+        operation.beforeSend();
+        return transactor.commit(mine).onFailure(failure -> {
+            if (isCancelled) {
+                cancel(); // no subscriber is left to abort it
             }
         });
     }
