@@ -63,10 +63,18 @@ record DeadLetter(ConsumerRecord<byte[], byte[]> record, String prefix) {
     }
 
     Optional<String> cause() {
-        // The client writes "null" for an exception without a message.
-        return Stream.of(text("exception-class-name"), text("reason").filter(it -> !it.equals("null")), text("message"))
-                .flatMap(Optional::stream)
-                .reduce((first, second) -> first + ": " + second);
+        Optional<String> root = join(text("cause-class-name"), message("cause"));
+        return join(join(text("exception-class-name"), message("reason")), text("message"))
+                .map(outer -> outer + root.map(", caused by "::concat).orElse(""));
+    }
+
+    /** The client writes "null" for an exception without a message. */
+    private Optional<String> message(String name) {
+        return text(name).filter(it -> !it.equals("null"));
+    }
+
+    private static Optional<String> join(Optional<String> type, Optional<String> message) {
+        return Stream.of(type, message).flatMap(Optional::stream).reduce((first, second) -> first + ": " + second);
     }
 
     /** Returns false if the broker may have left the value out, so that the letter only looks like a tombstone. */

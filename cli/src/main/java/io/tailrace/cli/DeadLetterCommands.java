@@ -36,13 +36,14 @@ final class DeadLetterCommands {
 
     private static final int KEY_CHARS = 40;
     private static final int CAUSE_CHARS = 200;
+    private static final int MAX_ORIGINS = 50_000;
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}]+");
 
     private static final List<Option> FILTERS = List.of(
             Option.of("--cause", "TEXT", "only letters whose cause contains this text, in any case"),
             Option.of("-k --key", "KEY", "only letters with this key"),
             Option.of("--origin", "TOPIC", "only letters from this topic"),
-            Option.of("-g --group", "NAME", "only letters of this share group"),
+            Option.of("-g --group", "NAME", "only letters of this group"),
             Option.of("-f --from", "WHERE", Moment.FORMS + ", an offset (42), or a count before the end (-100)"),
             Option.of("--until", "WHERE", "stop before this time or offset"));
 
@@ -50,6 +51,10 @@ final class DeadLetterCommands {
     private final Cluster cluster;
     private final Set<String> named = new LinkedHashSet<>();
     private final Set<String> notFound;
+
+    /** For each of the latest records that were sent, the group whose letter it was. */
+    private final LinkedHashMap<String, String> groupsByOrigin = new LinkedHashMap<>();
+
     private long printed;
     private long skipped;
 
@@ -158,12 +163,26 @@ final class DeadLetterCommands {
     private void send(List<DeadLetter> letters, DeadLetterSender sender) {
         List<DeadLetter> sent = new ArrayList<>();
         for (DeadLetter letter : letters) {
+            String origin = letter.topic().orElse("") + " " + letter.partition().orElse(-1) + " "
+                    + letter.offset().orElse(-1L) + " " + letter.timestamp().orElse(-1L);
+            Optional<String> group = letter.offset().flatMap(known -> letter.group());
+            String earlier = groupsByOrigin.get(origin);
+            if (earlier != null && group.filter(name -> !name.equals(earlier)).isPresent()) {
+                call.err()
+                        .println("letter " + letter.id() + " is left out: a letter of group " + cell(earlier, KEY_CHARS)
+                                + " has the same record");
+                continue;
+            }
             Optional<String> obstacle = sender.add(letter);
             if (obstacle.isPresent()) {
                 skipped++;
                 call.err().println("letter " + letter.id() + " is skipped: " + obstacle.get());
             } else {
                 sent.add(letter);
+                group.ifPresent(name -> groupsByOrigin.put(origin, name));
+                if (groupsByOrigin.size() > MAX_ORIGINS) {
+                    groupsByOrigin.pollFirstEntry();
+                }
             }
         }
         sender.flush();

@@ -27,7 +27,7 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteReque
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The {@code tailrace groups} commands that change a group: reset, delete and delete-offsets. */
+/** The {@code tailrace groups} commands that change a group: reset, skip, delete and delete-offsets. */
 final class GroupChanges {
 
     private GroupChanges() {}
@@ -47,6 +47,12 @@ final class GroupChanges {
                                 "-t --topic",
                                 "TOPIC[:N]",
                                 "only this topic, or this partition of it; may be one that the group has not read"),
+                        Option.flag("-y --execute --yes", "do it")),
+                new CommandSpec(
+                        "groups skip",
+                        "GROUP TOPIC:N",
+                        "Skips the record at which a group is stuck. Shows which; --yes skips it.",
+                        GroupChanges::skip,
                         Option.flag("-y --execute --yes", "do it")),
                 new CommandSpec("groups delete", "GROUP...", "Deletes groups and their offsets.", GroupChanges::delete),
                 new CommandSpec(
@@ -77,6 +83,41 @@ final class GroupChanges {
             if (call.has("--yes")) {
                 commit(cluster, group, next, Map.of());
             }
+            CommandOutput.print(call, table);
+            if (!call.has("--yes")) {
+                call.err().println("Nothing is changed yet: add --yes to do it.");
+            }
+            return 0;
+        }
+    }
+
+    private static int skip(Invocation call) {
+        String group = call.word(0);
+        try (Cluster cluster = Server.cluster(call)) {
+            List<TopicPartition> partitions = partitions(cluster, List.of(call.word(1)));
+            if (partitions.size() != 1) {
+                throw new MisuseException("name one partition, such as " + call.word(1) + ":0");
+            }
+            TopicPartition partition = partitions.getFirst();
+            Long offset = Retry.atCoordinators(() -> committed(cluster, group)).get(partition);
+            if (offset == null) {
+                throw new CommandException(
+                        "group " + group + " has no offset in " + partition + "; set one with groups reset");
+            }
+            if (call.has("--yes")) {
+                // The client knows the format in which a commit lists the finished records.
+                try (ReactiveClient reactive = ReactiveClient.connect(Server.of(call))) {
+                    reactive.client()
+                            .admin()
+                            .skipRecord(group, partition, offset)
+                            .onFailure()
+                            .transform(failure -> new CommandException(String.valueOf(failure.getMessage()), failure))
+                            .await()
+                            .indefinitely();
+                }
+            }
+            Table table = new Table("TOPIC", "PARTITION", "SKIPPED");
+            table.row(partition.topic(), partition.partition(), offset);
             CommandOutput.print(call, table);
             if (!call.has("--yes")) {
                 call.err().println("Nothing is changed yet: add --yes to do it.");

@@ -136,11 +136,13 @@ class ProcessingContractTest extends ProcessingFixture {
         assertThat(events).containsExactly("interrupted", "late", "paid", "shipped");
     }
 
-    @Test
-    void blockingCallsRunInParallelAndMayAwaitSends() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void blockingCallsRunInParallelAndMayAwaitSends(boolean isVirtual) {
         IntStream.range(0, 64).forEach(i -> write(0, "k" + i, i));
         CountDownLatch all = new CountDownLatch(64);
-        run(consumer.process("g", "orders")
+        var processing = consumer.process("g", "orders");
+        run((isVirtual ? processing.onVirtualThreads() : processing)
                 .blocking(order -> {
                     all.countDown();
                     all.await();
@@ -153,7 +155,7 @@ class ProcessingContractTest extends ProcessingFixture {
                 .byKey()
                 .run());
         awaitCommitted(64);
-        assertThat(values("bills")).hasSize(64).allMatch(thread -> thread.startsWith("VirtualThread"));
+        assertThat(values("bills")).hasSize(64).allMatch(thread -> thread.startsWith("VirtualThread") == isVirtual);
     }
 
     @ParameterizedTest

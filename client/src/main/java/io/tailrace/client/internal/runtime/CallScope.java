@@ -81,13 +81,14 @@ public final class CallScope {
         return scope != null ? scope : in(subscriber);
     }
 
+    @SuppressWarnings("removal") // an application may have an older Mutiny, which lacks the successors
     private static @Nullable CallScope in(io.smallrye.mutiny.Context entries) {
         return entries.contains(KEY) ? entries.get(KEY) : null;
     }
 
     /** Returns a context for the subscriber of the handler's result. */
     public io.smallrye.mutiny.Context newSubscriberContext() {
-        return io.smallrye.mutiny.Context.empty().put(KEY, this);
+        return io.smallrye.mutiny.Context.of(KEY, this);
     }
 
     /** Runs the handler's code, so that the operations which it starts belong to the scope. */

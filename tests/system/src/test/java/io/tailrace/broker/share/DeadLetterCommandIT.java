@@ -13,6 +13,7 @@ import io.tailrace.client.ClientOptions;
 import io.tailrace.client.OnFailure;
 import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
@@ -40,6 +41,37 @@ final class DeadLetterCommandIT {
     @AfterAll
     static void stop() {
         node.close();
+    }
+
+    @Test
+    void aRecordOnWhichTwoGroupsFailedIsSentOnce() {
+        node.topic("bookings", 1);
+        node.topic("bookings-dead", 1);
+        node.produce(1, i -> traced(new ProducerRecord<>("bookings", "k", "v")));
+        Vertx vertx = Vertx.vertx();
+        try {
+            var consumer = TailraceClient.create(vertx, ClientOptions.of(node.address()))
+                    .consumer(strings(), strings());
+            for (String group : List.of("payments", "tickets")) {
+                consumer.process(group, "bookings", booking -> Uni.createFrom()
+                                .failure(new IllegalStateException("not stored", new IOException("disk full"))))
+                        .onFailure(OnFailure.deadLetter("bookings-dead"))
+                        .run()
+                        .subscribe()
+                        .with(ended -> {});
+            }
+            until(() -> run(0, "bookings-dead --json").lines().size() == 2);
+        } finally {
+            BrokerFixture.await(vertx.close());
+        }
+
+        assertThat(run(0, "bookings-dead --group tickets --cause disk --json").lines())
+                .singleElement()
+                .asString()
+                .contains("caused by java.io.IOException: disk full");
+        assertThat(run(0, "resend bookings-dead --yes").complaints())
+                .contains("Sent 1 letter", "letter 0:1 is left out");
+        assertThat(records("bookings", 1)).containsExactly("0 k 1 trace=t");
     }
 
     @Test
