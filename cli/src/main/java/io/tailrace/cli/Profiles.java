@@ -8,6 +8,7 @@ import io.tailrace.cli.text.ConfigReferences;
 import io.tailrace.cli.text.DidYouMean;
 import io.tailrace.cli.text.Table;
 import io.tailrace.cli.wire.CommandException;
+import io.tailrace.protocol.tls.StoreSource;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** {@code tailrace profiles}: named connection settings. Each profile is a properties file for Kafka's clients. */
@@ -153,7 +155,9 @@ final class Profiles {
     private static String absolute(String path) {
         return path.isBlank() || ConfigReferences.isIn(path)
                 ? path
-                : Path.of(path.strip()).toAbsolutePath().toString();
+                : StoreSource.paths(path.strip()).stream()
+                        .map(it -> it.toAbsolutePath().toString())
+                        .collect(Collectors.joining(","));
     }
 
     private static int use(Invocation call) throws IOException {

@@ -179,7 +179,7 @@ public final class ClientSecurity {
     private static Encryption encryption(Map<String, String> properties) {
         Map<String, String> mine = new HashMap<>(properties);
         mine.keySet().removeIf(key -> !key.startsWith("ssl."));
-        TlsStores stores = TlsStores.of(mine);
+        TlsStores stores = TlsStores.ofClient(mine);
         return new Encryption(
                 properties.getOrDefault(SslConfigs.SSL_ENDPOINT_IDENTIFICATION_ALGORITHM_CONFIG, HOST_NAMES),
                 stores.keys().map(KeyCertOptions::wrap).orElse(null),

@@ -7,6 +7,7 @@ import io.tailrace.broker.access.HttpGate;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ClusterConfig;
+import io.tailrace.broker.config.HttpConfig;
 import io.tailrace.broker.config.ListenerAddress;
 import io.tailrace.broker.gateway.ClusterApis;
 import io.tailrace.broker.gateway.ClusterLogs;
@@ -85,6 +86,7 @@ public final class Broker {
     private final NodeStorage storage;
     private final NodeCore core;
     private final Promise<Throwable> broken = Promise.promise();
+    private final CertificateWatch certificates;
     private final GatewayDeployment gateway;
     private final ListenerDependencies listenerDeps;
     private volatile @Nullable KafkaListeners listeners;
@@ -104,7 +106,8 @@ public final class Broker {
         clusterPort.onRefusal(broken::tryComplete);
         core.health.watch(ProblemCode.CLUSTER_CONFLICT, () -> clusterPort.conflict().stream()
                 .toList());
-        core.health.watch(() -> CertificateWatch.problems(core.live.get(), Instant.now()));
+        this.certificates = new CertificateWatch(core.live, Instant::now, core.metrics.registry());
+        core.health.watch(certificates::problems);
         this.gateway = new GatewayDeployment(vertx, config, core.memory, storage.space());
         core.health.watch(ProblemCode.TOKENS_REJECTED, gateway::problems);
         this.listenerDeps = ListenerDependencies.plain(
@@ -120,6 +123,9 @@ public final class Broker {
         FoundStorage found;
         try {
             found = StorageCheck.run(config);
+            if (found.lineage().isEmpty()) {
+                CertificateWatch.checkFirstStart(config);
+            }
         } catch (IOException refused) {
             return Future.failedFuture(refused);
         }
@@ -148,6 +154,9 @@ public final class Broker {
                                 () -> NodeStorage.open(config, found, clusterPort.joined()))
                         .map(storage -> new Broker(vertx, config, clusterPort, storage)))
                 .onSuccess(broker -> {
+                    tls.filter(NodeTls::isOn)
+                            .ifPresent(it -> broker.certificates.add(
+                                    it, config.cluster().tls().certificates()));
                     unlessBroken(broker.startComponents(), broker.broken())
                             .onSuccess(serving -> started.complete(broker))
                             .onFailure(failure -> broker.giveUp(failure).onComplete(any -> started.fail(failure)));
@@ -193,7 +202,7 @@ public final class Broker {
                 Component.starting("membership", this::joinMembership),
                 Component.verticles("JMX", vertx, this::startJmx),
                 new Component("gateway", this::startGateway, this::stopGateway),
-                Component.starting("certificate renewal", this::watchCertificates)));
+                Component.starting("certificate renewal", () -> certificates.start(vertx, core.live))));
     }
 
     private Future<?> stampStart() {
@@ -218,7 +227,14 @@ public final class Broker {
         NodeRelays relays = new NodeRelays(
                 config.node().id(), config.listeners().loadBalancer(), clusterPort, core.metadata(), core.racks);
         KafkaListeners opening = new KafkaListeners(
-                vertx, core.live, core.gatekeeper, core.apis(), listenerDeps, relays, core.metadata::readdress);
+                vertx,
+                core.live,
+                core.gatekeeper,
+                certificates,
+                core.apis(),
+                listenerDeps,
+                relays,
+                core.metadata::readdress);
         listeners = opening;
         return opening.listen(config.listeners().bound());
     }
@@ -296,12 +312,9 @@ public final class Broker {
 
     /** Returns the TLS context of the HTTP ports, which follows the configuration, or empty if they do not encrypt. It blocks. */
     private Optional<SslContext> loadHttps() {
-        ListenerAddress address = config.http().webSocketListener();
-        return core.gatekeeper.tls(address).map(settings -> {
-            TlsContext https = new TlsContext("the HTTP port", TlsContext.Role.HTTP_SERVER, settings);
-            core.live.onChange(changed -> core.gatekeeper.tls(address).ifPresent(https::renew));
-            return https.load().logEngine();
-        });
+        return certificates
+                .context(HttpConfig.WEB_SOCKET, TlsContext.Role.HTTP_SERVER)
+                .map(it -> it.load().logEngine());
     }
 
     private Future<?> stopGateway() {
@@ -321,15 +334,6 @@ public final class Broker {
                 listenerDeps
                         .with(new ConfiguredAdmission(core.live, core.gatekeeper.admission(address)))
                         .with(core.gatekeeper.authenticators(address)));
-    }
-
-    private Future<?> watchCertificates() {
-        clusterPort
-                .peers()
-                .ifPresent(it -> core.live.onChange(
-                        changed -> it.renew(changed.cluster().tls().certificates())));
-        new CertificateWatch(core.live).start(vertx);
-        return Future.succeededFuture();
     }
 
     /** The ports in use, by listener name; {@link #HTTP} is the gateway's. */

@@ -1,75 +1,122 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.config.BrokerConfig;
-import io.tailrace.broker.config.ConfigException;
+import io.tailrace.broker.config.HttpConfig;
 import io.tailrace.broker.config.TlsConfig;
+import io.tailrace.broker.metrics.TlsMeters;
+import io.tailrace.broker.net.LogLimiter;
+import io.tailrace.broker.tls.FailedHandshakes;
+import io.tailrace.broker.tls.TlsContext;
+import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.protocol.health.Problem;
-import io.tailrace.protocol.health.ProblemCode;
+import io.tailrace.protocol.time.SteadyClock;
+import io.tailrace.protocol.tls.TlsStores;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.security.cert.X509Certificate;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
-import javax.net.ssl.KeyManagerFactory;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reloads the certificate of a listener or of this node when its file is replaced, as renewal tools do. An unusable file is
- * logged once, and the old certificate stays.
+ * Creates the TLS context of each port, and keeps it in step with the configuration and its files.
  *
- * <p>It polls the files' dates instead of using system notifications, which also works for links and network volumes.
+ * <p>It polls the files' content instead of using system notifications, which also works for links and network volumes.
+ * Thread-safe.
  */
 final class CertificateWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateWatch.class);
+    private static final long INTERVAL_MS = 1_000;
+    private static final int LINES_PER_MINUTE = 10;
+    private static final String CLUSTER_PORT = "the cluster port";
 
-    /**
-     * The polling interval. A file is reloaded only after it is unchanged for one interval, because it may be written
-     * in pieces.
-     */
-    static final long INTERVAL_MS = 1_000;
+    private record Watched(TlsContext context, PortCertificates certificates, Supplier<Optional<TlsPort>> wanted) {}
 
-    private static final String MISSING = "missing";
-
-    /** A certificate is reported this long before it expires, or in the last fifth of a shorter life. */
-    private static final Duration NOTICE = Duration.ofDays(14);
-
-    private final LiveConfig live;
+    private final Supplier<BrokerConfig> config;
+    private final InstantSource clock;
+    private final TlsMeters meters;
+    private final Map<String, Watched> ports = new ConcurrentSkipListMap<>();
     private final AtomicBoolean watching = new AtomicBoolean();
 
-    /** The state of each file at the last reload, and at the last poll. */
-    private Map<Path, String> read;
-
-    private Map<Path, String> seen;
-
-    /** Reads file attributes, so it may block. */
-    CertificateWatch(LiveConfig live) {
-        this.live = live;
-        this.read = fileStates(live.get());
-        this.seen = read;
+    CertificateWatch(Supplier<BrokerConfig> config, InstantSource clock, MeterRegistry registry) {
+        this.config = config;
+        this.clock = clock;
+        this.meters = new TlsMeters(registry, () -> ports.values().stream()
+                .flatMap(it -> it.certificates.expiry().stream())
+                .min(Comparator.naturalOrder()));
     }
 
     /**
-     * Polls until Vert.x is closed. No timer runs while there is no certificate; a configuration change restarts it.
+     * Rejects stores with which every handshake fails. Only a node's first start does that: a node with data may serve
+     * clients at other ports, so it starts, and reports a problem.
      */
-    void start(Vertx vertx) {
-        live.onChange(changed -> watch(vertx));
+    static void checkFirstStart(BrokerConfig config) throws IOException {
+        for (Map.Entry<String, TlsConfig> port : config.security().tls().entrySet()) {
+            Optional<String> lack = port.getValue().lack();
+            if (lack.isPresent()) {
+                throw new IOException(nameOf(port.getKey()) + " cannot encrypt: " + lack.get());
+            }
+        }
+    }
+
+    private static String nameOf(String listener) {
+        return listener.equals(HttpConfig.WEB_SOCKET) ? "the HTTP port" : "listener " + listener;
+    }
+
+    /** Returns a listener's context, which the caller must load, or empty if it does not encrypt. It does not block. */
+    Optional<TlsContext> context(String listener, TlsContext.Role role) {
+        return tlsOf(listener).map(first -> ports.computeIfAbsent(nameOf(listener), name -> {
+                    LogLimiter lines = new LogLimiter(LINES_PER_MINUTE, 60_000);
+                    TlsContext context = new TlsContext(name, role, first.toSettings())
+                            .reportTo(new FailedHandshakes(
+                                    name, meters::handshakeFailed, () -> lines.allows(SteadyClock.nowMs())));
+                    Function<TlsConfig, TlsPort> port =
+                            tls -> new TlsPort.ForClients(context, tls.toSettings(), tls.stores());
+                    return new Watched(context, certificates(name, port.apply(first)), () -> tlsOf(listener)
+                            .map(port));
+                })
+                .context);
+    }
+
+    private Optional<TlsConfig> tlsOf(String listener) {
+        return Optional.ofNullable(config.get().security().tls().get(listener));
+    }
+
+    /** Watches the cluster ports, which were created with {@code stores}. They log their failed handshakes themselves. */
+    void add(NodeTls tls, TlsStores stores) {
+        ports.put(
+                CLUSTER_PORT,
+                new Watched(
+                        tls.server().reportTo(new FailedHandshakes(CLUSTER_PORT, meters::handshakeFailed, () -> false)),
+                        certificates(CLUSTER_PORT, new TlsPort.ForNodes(tls, stores)),
+                        () -> Optional.of(new TlsPort.ForNodes(
+                                tls, config.get().cluster().tls().certificates()))));
+    }
+
+    private PortCertificates certificates(String name, TlsPort port) {
+        return new PortCertificates(config.get().node().id(), name, port);
+    }
+
+    /** Polls until Vert.x is closed. No timer runs while there is no certificate; a configuration change restarts it. */
+    Future<?> start(Vertx vertx, LiveConfig live) {
+        live.onChange(changed -> {
+            poll();
+            watch(vertx);
+        });
         watch(vertx);
+        return hasCertificates() ? vertx.executeBlocking(Executors.callable(this::report)) : Future.succeededFuture();
     }
 
     private void watch(Vertx vertx) {
@@ -79,86 +126,40 @@ final class CertificateWatch {
     }
 
     private void schedulePoll(Vertx vertx) {
-        vertx.setTimer(INTERVAL_MS, due -> {
-            if (!hasCertificates()) {
-                watching.set(false);
-                watch(vertx); // a certificate may have been added just now
-                return;
-            }
-            Future<Object> polled = vertx.executeBlocking(() -> {
-                step();
-                return null;
-            });
-            polled.onFailure(failure -> LOG.error("could not check whether certificates changed", failure))
-                    .onComplete(any -> schedulePoll(vertx));
-        });
+        vertx.setTimer(INTERVAL_MS, due -> vertx.executeBlocking(Executors.callable(this::poll), false)
+                .onComplete(any -> {
+                    watching.set(false);
+                    watch(vertx);
+                }));
     }
 
     private boolean hasCertificates() {
-        return !live.get().security().tls().isEmpty()
-                || !live.get().cluster().tls().files().isEmpty();
+        TlsStores ofNodes = config.get().cluster().tls().certificates();
+        return !config.get().security().tls().isEmpty()
+                || ofNodes.keys().isPresent()
+                || ofNodes.trusted().isPresent();
     }
 
-    private synchronized void step() {
-
-        Map<Path, String> current = fileStates(live.get());
-        boolean isSettled = current.equals(seen);
-        seen = current;
-        if (!isSettled || current.equals(read)) {
-            return;
-        }
-        read = current;
-        try {
-            live.readFilesAgain();
-            LOG.info("reloaded certificates; files={}", current.keySet());
-        } catch (ConfigException unusable) {
-            LOG.warn("could not reload certificates; keeping the current ones: {}", unusable.getMessage());
-        }
+    private synchronized void report() {
+        ports.values().forEach(it -> it.certificates.report(clock.instant()));
     }
 
-    /** Returns the node's certificates that have expired, or soon will. */
-    static List<Problem> problems(BrokerConfig config, Instant now) {
-        Map<String, KeyManagerFactory> stores = new TreeMap<>();
-        config.security().tls().forEach((listener, tls) -> stores.put("listener " + listener, tls.keys()));
-        config.cluster().tls().certificates().keys().ifPresent(keys -> stores.put("the cluster port", keys));
-        List<Problem> problems = new ArrayList<>();
-        stores.forEach((name, keys) -> TlsConfig.certificatesOf(keys).stream()
-                .max(Comparator.comparing(X509Certificate::getNotAfter))
-                .flatMap(it -> problem(
-                        config.node().id(),
-                        name,
-                        it.getNotBefore().toInstant(),
-                        it.getNotAfter().toInstant(),
-                        now))
-                .ifPresent(problems::add));
-        return problems;
+    /** Lets each port compare its files with those in use. It blocks. */
+    synchronized void poll() {
+        ports.forEach((name, port) -> {
+            try {
+                port.wanted
+                        .get()
+                        .ifPresentOrElse(it -> port.certificates.poll(it, clock.instant()), () -> ports.remove(name));
+            } catch (RuntimeException e) {
+                LOG.error("could not check whether the certificates of {} changed", name, e);
+            }
+        });
     }
 
-    static Optional<Problem> problem(int nodeId, String owner, Instant start, Instant end, Instant now) {
-        String subject = "the certificate of " + owner;
-        if (now.isAfter(end)) {
-            return Optional.of(ProblemCode.CERTIFICATE_EXPIRED.at(nodeId, subject + " has expired at " + end));
-        }
-        Duration notice =
-                Collections.min(List.of(NOTICE, Duration.between(start, end).dividedBy(5)));
-        return now.isAfter(end.minus(notice))
-                ? Optional.of(ProblemCode.CERTIFICATE_EXPIRING.at(nodeId, subject + " expires at " + end))
-                : Optional.empty();
-    }
-
-    private static Map<Path, String> fileStates(BrokerConfig config) {
-        Map<Path, String> files = new TreeMap<>();
-        config.security().tls().values().forEach(tls -> tls.files().forEach(file -> files.put(file, state(file))));
-        config.cluster().tls().files().forEach(file -> files.put(file, state(file)));
-        return files;
-    }
-
-    private static String state(Path file) {
-        try {
-            BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
-            return now.lastModifiedTime() + " " + now.size() + " " + Objects.toString(now.fileKey());
-        } catch (IOException gone) {
-            return MISSING;
-        }
+    List<Problem> problems() {
+        return ports.values().stream()
+                .flatMap(it -> it.certificates.problems().stream())
+                .toList();
     }
 }

@@ -47,6 +47,7 @@ final class HealthDeployment implements HealthSources {
             ProblemCode.LOG_CORRUPT,
             ProblemCode.TIERING_FAILING,
             ProblemCode.TOKENS_REJECTED,
+            ProblemCode.CERTIFICATE_UNUSABLE,
             ProblemCode.CERTIFICATE_EXPIRED);
 
     private final Vertx vertx;

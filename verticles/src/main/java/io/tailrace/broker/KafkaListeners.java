@@ -37,6 +37,7 @@ final class KafkaListeners {
     private final Vertx vertx;
     private final LiveConfig live;
     private final Gatekeeper gatekeeper;
+    private final CertificateWatch certificates;
     private final ApiRegistry apis;
     private final ListenerDependencies deps;
     private final NodeRelays relays;
@@ -56,6 +57,7 @@ final class KafkaListeners {
             Vertx vertx,
             LiveConfig live,
             Gatekeeper gatekeeper,
+            CertificateWatch certificates,
             ApiRegistry apis,
             ListenerDependencies deps,
             NodeRelays relays,
@@ -63,6 +65,7 @@ final class KafkaListeners {
         this.vertx = vertx;
         this.live = live;
         this.gatekeeper = gatekeeper;
+        this.certificates = certificates;
         this.apis = apis;
         this.deps = deps;
         this.relays = relays;
@@ -80,7 +83,6 @@ final class KafkaListeners {
     }
 
     private synchronized void follow(BrokerConfig config) {
-        open.forEach((address, it) -> gatekeeper.tls(address).ifPresent(it.listener::renew));
         List<ListenerAddress> wanted = config.listeners().bound();
         settled = settled.otherwiseEmpty().compose(any -> change(wanted)).onFailure(failure -> {
             LOG.error("listeners={} could not be opened; trying again in {} ms", wanted, RETRY_MS, failure);
@@ -115,9 +117,7 @@ final class KafkaListeners {
         KafkaListener listener = new KafkaListener(
                 vertx,
                 ListenerSettings.of(address, live.get())
-                        .with(gatekeeper
-                                .tls(address)
-                                .map(tls -> new TlsContext("listener " + address.name(), TlsContext.Role.SERVER, tls))),
+                        .with(certificates.context(address.name(), TlsContext.Role.SERVER)),
                 apis,
                 deps.with(new ConfiguredAdmission(live, gatekeeper.admission(address)))
                         .with(gatekeeper.authenticators(address)),

@@ -17,10 +17,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +51,6 @@ final class LiveConfig implements Supplier<BrokerConfig> {
     private final Set<String> warned = new HashSet<>();
     private volatile BrokerConfig now;
     private Map<String, Map<String, String>> seen = Map.of();
-    private Map<String, String> setAtRunTime = Map.of();
 
     LiveConfig(Vertx vertx, BrokerConfig atStart, MetadataView metadata) {
         this.vertx = vertx;
@@ -104,8 +105,9 @@ final class LiveConfig implements Supplier<BrokerConfig> {
         Map<String, String> set = over(metadata.image(), own);
         return vertx.executeBlocking(() -> {
             try {
-                return ListenerChangeValidator.defect(
-                                now.listeners(), atStart.with(set).listeners())
+                BrokerConfig proposed = atStart.with(set, now);
+                return ListenerChangeValidator.defect(now.listeners(), proposed.listeners())
+                        .or(() -> newLack(proposed))
                         .map(defect -> Outcome.refused(Errors.INVALID_REQUEST, defect))
                         .orElseGet(Outcome::ok);
             } catch (ConfigException impossible) {
@@ -114,26 +116,21 @@ final class LiveConfig implements Supplier<BrokerConfig> {
         });
     }
 
-    /**
-     * Reloads the files that the settings refer to. It may block.
-     *
-     * @throws ConfigException if a file is invalid, or an expired certificate would replace a valid one; the configuration then stays unchanged
-     */
-    synchronized void readFilesAgain() {
-        BrokerConfig reloaded = atStart.with(setAtRunTime);
-        reloaded.security().tls().forEach((listener, tls) -> {
-            TlsConfig current = now.security().tls().get(listener);
-            if (tls.isExpired() && current != null && !current.isExpired()) {
-                throw new ConfigException(List.of("the new certificate of listener " + listener + " has expired"));
-            }
-        });
-        apply(reloaded);
+    /** Returns what the stores of a changed listener lack. */
+    private Optional<String> newLack(BrokerConfig proposed) {
+        Map<String, TlsConfig> current = now.security().tls();
+        return proposed.security().tls().entrySet().stream()
+                .flatMap(it -> {
+                    Optional<String> lack = it.getValue().lack();
+                    TlsConfig old = current.get(it.getKey());
+                    return old != null && old.lack().equals(lack) ? Stream.empty() : lack.stream();
+                })
+                .findFirst();
     }
 
     private synchronized void read(Map<String, String> set) {
-        setAtRunTime = withoutReferences(set);
         try {
-            apply(atStart.with(setAtRunTime));
+            apply(atStart.with(withoutReferences(set), now));
         } catch (ConfigException impossible) {
             LOG.warn("ignored settings that were changed at run time: {}", impossible.getMessage());
         }

@@ -58,7 +58,7 @@ public final class Security {
         Map<String, String> ssl = new HashMap<>(properties);
         ssl.keySet().removeIf(key -> !key.startsWith("ssl."));
         try {
-            TlsStores stores = TlsStores.of(ssl);
+            TlsStores stores = TlsStores.ofClient(ssl);
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
                     stores.keys().map(KeyManagerFactory::getKeyManagers).orElse(null),

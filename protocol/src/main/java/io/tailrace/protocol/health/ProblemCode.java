@@ -40,6 +40,7 @@ public enum ProblemCode {
             "Consumers cannot read the damaged records from this node.",
             "Wait for the copy from another replica. If there is none, repair the log."),
     CERTIFICATE_EXPIRED(CRITICAL, "New TLS connections fail.", "Replace the certificate's file; the node reloads it."),
+    CERTIFICATE_UNUSABLE(CRITICAL, "New TLS connections fail.", "Repair the file that is named; the node reloads it."),
     PARTITIONS_OFFLINE(
             CRITICAL,
             "Clients can neither write nor read these partitions.",
@@ -76,6 +77,14 @@ public enum ProblemCode {
             WARNING,
             "Connected clients are served, but new ones must wait or use another node.",
             "Raise the limit that is named, or add nodes."),
+    CERTIFICATE_RELOAD_FAILED(
+            WARNING,
+            "The port still presents or trusts the certificates of the earlier file.",
+            "Repair the file that is named; the node reloads it."),
+    CERTIFICATE_CHANGED(
+            WARNING,
+            "Clients that need that name or issuer cannot connect.",
+            "If that is a mistake, replace the file. Otherwise the warning ends after an hour."),
     CERTIFICATE_EXPIRING(
             WARNING,
             "None yet; new TLS connections fail from that time.",

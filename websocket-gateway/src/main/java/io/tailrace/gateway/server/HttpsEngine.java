@@ -92,7 +92,8 @@ final class HttpsEngine extends SSLEngineOptions {
         @Override
         protected SslHandler newHandler(
                 ByteBufAllocator allocator, String peerHost, int peerPort, boolean startTls, Executor tasks) {
-            return newHandler(allocator, startTls, tasks);
+            HandshakeSteps steps = new HandshakeSteps();
+            return new Installer(real.newHandler(allocator, peerHost, peerPort, steps), steps);
         }
     }
 

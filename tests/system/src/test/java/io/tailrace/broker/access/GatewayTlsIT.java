@@ -4,12 +4,15 @@ package io.tailrace.broker.access;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.tls.FailedHandshakes;
 import io.tailrace.support.LogLines;
 import io.tailrace.support.TlsEngines;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
 import java.net.URI;
@@ -21,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
@@ -254,6 +258,22 @@ final class GatewayTlsIT {
             put("first");
             await().atMost(TIMEOUT_S, TimeUnit.SECONDS)
                     .untilAsserted(() -> assertThat(shown(node.httpPort())).isEqualTo("CN=first"));
+        }
+    }
+
+    @Test
+    void eachPortLogsAFailedHandshakeWithItsClient() throws Exception {
+        try (LogLines log = new LogLines(FailedHandshakes.class.getName()).withInfo()) {
+            for (int port : List.of(
+                    node.httpPort(), Integer.parseInt(node.address("SSL").split(":")[1]))) {
+                try (SSLSocket socket = (SSLSocket) credulous.getSocketFactory().createSocket("127.0.0.1", port)) {
+                    socket.setEnabledCipherSuites(new String[] {"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"});
+                    assertThatThrownBy(socket::startHandshake).isInstanceOf(IOException.class);
+                }
+            }
+            await().atMost(TIMEOUT_S, TimeUnit.SECONDS)
+                    .untilAsserted(() -> assertThat(String.join("\n", log.messages()))
+                            .contains("the HTTP port: remote=127.0.0.1", "listener SSL: remote=127.0.0.1"));
         }
     }
 

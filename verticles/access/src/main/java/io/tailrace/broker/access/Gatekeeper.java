@@ -16,7 +16,6 @@ import io.tailrace.broker.net.ConnectionAuthenticator;
 import io.tailrace.broker.net.ListenerMetrics;
 import io.tailrace.broker.net.RequestThrottle;
 import io.tailrace.broker.request.Authorizer;
-import io.tailrace.broker.tls.TlsSettings;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Access;
 import io.vertx.core.Vertx;
@@ -172,10 +171,5 @@ public final class Gatekeeper {
 
     private TokenCheck tokensOf(TokenIssuer issuer) {
         return tokens.computeIfAbsent(issuer, it -> new TokenCheck(vertx, it));
-    }
-
-    /** Returns a listener's TLS settings, or empty if it does not encrypt. */
-    public Optional<TlsSettings> tls(ListenerAddress listener) {
-        return Optional.ofNullable(config.get().tls().get(listener.name())).map(TlsConfig::toSettings);
     }
 }

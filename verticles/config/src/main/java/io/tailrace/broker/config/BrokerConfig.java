@@ -49,8 +49,15 @@ public record BrokerConfig(
      * @throws ConfigException if a value is invalid
      */
     public BrokerConfig with(Map<String, String> setAtRunTime) {
-        BrokerConfig changed =
-                new ConfigLoader().loaded(this).runTime(setAtRunTime).load();
+        return with(setAtRunTime, this);
+    }
+
+    /** Like {@link #with(Map)}, but takes the key stores and trust stores with unchanged settings from {@code current}. */
+    public BrokerConfig with(Map<String, String> setAtRunTime, BrokerConfig current) {
+        BrokerConfig changed = new ConfigLoader()
+                .loaded(this, current.security.stores())
+                .runTime(setAtRunTime)
+                .load();
         List<String> news = changed.warnings.stream()
                 .filter(line -> line.contains(" from " + ConfigLoader.AT_RUN_TIME + " ")
                         || setAtRunTime.keySet().stream().anyMatch(key -> line.startsWith(key + " ")))

@@ -50,9 +50,8 @@ public record ClusterConfig(
      * The encryption of traffic between nodes.
      *
      * @param certificates a certificate to present instead of the generated one, and further certificates to trust
-     * @param files the files of those certificates
      */
-    public record Tls(NodeTls.Mode mode, TlsEngine engine, TlsStores certificates, List<Path> files) {}
+    public record Tls(NodeTls.Mode mode, TlsEngine engine, TlsStores certificates) {}
 
     /**
      * The settings of a clean shutdown.
@@ -329,11 +328,7 @@ public record ClusterConfig(
                 bootstrap,
                 settings.get(BEGIN_NODES),
                 secret,
-                new Tls(
-                        tls(settings),
-                        TlsConfig.engine(settings, NODES),
-                        TlsConfig.ownStores(settings, NODES),
-                        TlsConfig.ownFiles(settings, NODES)),
+                new Tls(tls(settings), TlsConfig.engine(settings, NODES), TlsConfig.ownStores(settings, NODES)),
                 settings.get(VOTERS),
                 heartbeatMs,
                 new Liveness(

@@ -10,6 +10,7 @@ import io.tailrace.cli.text.ConfigReferences;
 import io.tailrace.cli.text.DidYouMean;
 import io.tailrace.cluster.config.KafkaConfigKeys;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
+import io.tailrace.protocol.tls.TlsStores;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -88,6 +89,7 @@ public final class ConfigLoader {
 
     private Map<String, String> environment = System.getenv();
     private ResolvedValues resolved = ResolvedValues.NONE;
+    private Map<String, TlsStores> stores = Map.of();
     private boolean inContainer;
 
     /**
@@ -138,7 +140,8 @@ public final class ConfigLoader {
     }
 
     /** Adds the static settings of an earlier load, whose names are checked and whose references are resolved. */
-    ConfigLoader loaded(BrokerConfig config) {
+    ConfigLoader loaded(BrokerConfig config, Map<String, TlsStores> loadedStores) {
+        stores = loadedStores;
         resolved = config.resolved();
         inContainer = config.http().inContainer();
         return add(config.explicit(), FROM_LOADED, OVERRIDES);
@@ -170,7 +173,7 @@ public final class ConfigLoader {
 
     private BrokerConfig read() {
         SmallRyeConfig layered = layered();
-        Settings settings = new Settings(name -> find(layered, name));
+        Settings settings = new Settings(name -> find(layered, name), stores);
         if (find(layered, NodeConfig.ID.name())
                 .filter(id -> id.value().strip().equals("-1"))
                 .isPresent()) {

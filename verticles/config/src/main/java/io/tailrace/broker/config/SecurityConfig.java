@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.tailrace.protocol.tls.TlsStores;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,13 +30,15 @@ import org.apache.kafka.common.utils.internals.SecurityUtils;
  * @param acls empty if ACLs are disabled
  * @param delegation empty if delegation tokens are disabled
  * @param audits whether denials and changes are written to the audit topic
+ * @param stores all stores of the configuration, for {@link Settings#stores(String, Map)}
  */
 public record SecurityConfig(
         Map<String, TlsConfig> tls,
         Map<String, Sasl> sasl,
         Optional<Acls> acls,
         Optional<Delegation> delegation,
-        boolean audits) {
+        boolean audits,
+        Map<String, TlsStores> stores) {
 
     /**
      * The SASL settings of a listener.
@@ -174,7 +177,8 @@ public record SecurityConfig(
                 settings.get(TOKEN_SECRET)
                         .map(secret ->
                                 new Delegation(secret, settings.get(TOKEN_LIFETIME), settings.get(TOKEN_EXPIRY))),
-                settings.get(AUDIT));
+                settings.get(AUDIT),
+                settings.stores());
     }
 
     private static Sasl sasl(Settings settings, ListenerAddress listener) {

@@ -2,6 +2,7 @@
 package io.tailrace.broker.config;
 
 import io.tailrace.cluster.config.KafkaConfigKeys;
+import io.tailrace.protocol.tls.TlsStores;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,8 +40,37 @@ final class Settings {
     /** The names of the keys that were looked up. */
     private final Set<String> read = new HashSet<>();
 
+    private final Map<String, TlsStores> earlierStores;
+    private final Map<String, TlsStores> stores = new HashMap<>();
+
     Settings(Layers layers) {
+        this(layers, Map.of());
+    }
+
+    /** @param earlierStores the {@link #stores()} of the configuration that is in use */
+    Settings(Layers layers, Map<String, TlsStores> earlierStores) {
         this.layers = layers;
+        this.earlierStores = earlierStores;
+    }
+
+    /**
+     * Loads the stores of a port or client. A store whose settings are unchanged is not read again, so that a bad file
+     * cannot block the change of another setting.
+     *
+     * @throws IllegalArgumentException if a store is invalid
+     */
+    TlsStores stores(String owner, Map<String, String> properties) {
+        TlsStores earlier = earlierStores.get(owner);
+        TlsStores loaded = earlier == null ? TlsStores.of(properties) : earlier.with(properties);
+        loaded.identity().damage().forEach(this::warning);
+        loaded.trust().damage().forEach(this::warning);
+        stores.put(owner, loaded);
+        return loaded;
+    }
+
+    /** Returns the stores that have been loaded, by their owners. */
+    Map<String, TlsStores> stores() {
+        return Map.copyOf(stores);
     }
 
     <T> T get(Key<T> key) {

@@ -4,61 +4,49 @@ package io.tailrace.broker.config;
 import io.netty.handler.ssl.ClientAuth;
 import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.tls.TlsSettings;
+import io.tailrace.protocol.tls.CertificateChain;
 import io.tailrace.protocol.tls.TlsStores;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.cert.CertificateParsingException;
-import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509KeyManager;
 import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS settings of one listener. Its files are read when the configuration is loaded.
+ * The TLS settings of one listener.
  *
- * @param trusted the trusted certificates; empty for the JVM's defaults
+ * @param stores the stores as they were when their settings were first loaded. A running port may have reloaded them
  * @param clientAuth none, requested or required
  * @param cipherSuites empty for the JVM's defaults
  * @param names maps client certificates to principals
- * @param files the key store and trust store files
  */
 public record TlsConfig(
         TlsEngine engine,
-        KeyManagerFactory keys,
-        Optional<TrustManagerFactory> trusted,
+        TlsStores stores,
         String clientAuth,
         Set<String> protocols,
         List<String> cipherSuites,
-        SslPrincipalMapper names,
-        List<Path> files) {
+        SslPrincipalMapper names) {
 
     /** The type of a subject alternative name (RFC 5280). */
     private static final Integer IP_ADDRESS = 7;
 
     private static final String STORES = "JKS, PKCS12 or PEM";
 
-    private static final Key<String> KEYSTORE_TYPE =
-            Key.text("ssl.keystore.type", "JKS", STORES, "Format of the key store.");
+    private static final Key<String> KEYSTORE_TYPE = Key.text(
+            "ssl.keystore.type", "JKS", STORES, "Format of the key store. The node detects these three by itself.");
     private static final Key<Optional<String>> KEYSTORE = Key.optional(
             "ssl.keystore.location",
-            "a file",
-            "Key store with the node's private key and certificate, for SSL and SASL_SSL listeners.");
+            "a file, files separated by commas, or a directory",
+            "The node's private key and certificates, for SSL and SASL_SSL listeners. A directory must have tls.key and"
+                    + " tls.crt, or privkey.pem and fullchain.pem. The node reloads files that change.");
     private static final Key<Optional<String>> KEYSTORE_PASSWORD =
             Key.password("ssl.keystore.password", "Password of the key store.");
     private static final Key<Optional<String>> KEY_PASSWORD =
@@ -67,8 +55,8 @@ public record TlsConfig(
             Key.password("ssl.keystore.key", "Private key as PEM, instead of a key store.");
     private static final Key<Optional<String>> CHAIN_PEM =
             Key.password("ssl.keystore.certificate.chain", "Certificate chain as PEM, for ssl.keystore.key.");
-    private static final Key<String> TRUSTSTORE_TYPE =
-            Key.text("ssl.truststore.type", "JKS", STORES, "Format of the trust store.");
+    private static final Key<String> TRUSTSTORE_TYPE = Key.text(
+            "ssl.truststore.type", "JKS", STORES, "Format of the trust store. The node detects these three by itself.");
     private static final Key<Optional<String>> TRUSTSTORE = Key.optional(
             "ssl.truststore.location", "a file", "Trust store with the certificates that verify client certificates.");
     private static final Key<Optional<String>> TRUSTSTORE_PASSWORD =
@@ -123,12 +111,6 @@ public record TlsConfig(
     /** The keys that define the key store and the trust store. */
     private static final List<Key<?>> STORE_KEYS = KEYS.subList(0, 10);
 
-    private static final String PEM = "PEM";
-    private static final String PEM_BEGINS = "-----BEGIN";
-
-    /** How far to search for the PEM header. Some programs write a description before it. */
-    private static final int PEM_PREFACE_BYTES = 4096;
-
     /** Returns true if the listener has its own private key. */
     static boolean hasOwnKey(Settings settings, String listener) {
         return Stream.of(KEYSTORE, KEY_PEM)
@@ -144,19 +126,15 @@ public record TlsConfig(
             return Optional.empty();
         }
         try {
-            TlsStores stores = TlsStores.of(storeSettings(key -> settings.get(listener, key)));
+            TlsStores stores =
+                    settings.stores("listener " + listener.name(), storeSettings(key -> settings.get(listener, key)));
             return Optional.of(new TlsConfig(
                     engine(settings, listener.name()),
-                    stores.keys().orElseThrow(() -> new IllegalArgumentException("there is no key")),
-                    stores.trusted(),
+                    stores,
                     settings.get(listener, CLIENT_AUTH),
                     Set.copyOf(settings.get(listener, PROTOCOLS)),
                     List.copyOf(settings.get(listener, SUITES)),
-                    SslPrincipalMapper.fromRules(settings.get(listener, NAMES)),
-                    Stream.of(KEYSTORE, TRUSTSTORE)
-                            .flatMap(key -> settings.get(listener, key).stream())
-                            .map(Path::of)
-                            .toList()));
+                    SslPrincipalMapper.fromRules(settings.get(listener, NAMES))));
         } catch (IllegalArgumentException unusable) {
             settings.problem("listener " + listener + " cannot encrypt: " + unusable.getMessage());
             return Optional.empty();
@@ -177,7 +155,14 @@ public record TlsConfig(
                     case "requested" -> ClientAuth.OPTIONAL;
                     default -> ClientAuth.NONE;
                 };
-        return new TlsSettings(engine, keys, trusted, auth, auth != ClientAuth.NONE, protocols, cipherSuites);
+        return new TlsSettings(
+                engine,
+                stores.keys().orElseThrow(),
+                stores.trusted(),
+                auth,
+                auth != ClientAuth.NONE,
+                protocols,
+                cipherSuites);
     }
 
     private static String own(ListenerAddress listener, Key<?> key) {
@@ -190,19 +175,12 @@ public record TlsConfig(
      */
     static TlsStores ownStores(Settings settings, String listener) {
         try {
-            return TlsStores.of(storeSettings(key -> settings.own(listener, key).orElse(null)));
+            return settings.stores(
+                    listener, storeSettings(key -> settings.own(listener, key).orElse(null)));
         } catch (IllegalArgumentException unusable) {
             settings.problem("listener.name." + listener + ".ssl.*: " + unusable.getMessage());
             return TlsStores.of(Map.of());
         }
-    }
-
-    /** Returns the files of {@link #ownStores}. */
-    static List<Path> ownFiles(Settings settings, String listener) {
-        return Stream.of(KEYSTORE, TRUSTSTORE)
-                .flatMap(key -> settings.own(listener, key).flatMap(file -> file).stream())
-                .map(Path::of)
-                .toList();
     }
 
     private static Map<String, String> storeSettings(Function<Key<?>, @Nullable Object> values) {
@@ -214,36 +192,14 @@ public record TlsConfig(
                 set.put(key.name(), text.toString());
             }
         }
-        nameType(set, KEYSTORE, KEYSTORE_TYPE);
-        nameType(set, TRUSTSTORE, TRUSTSTORE_TYPE);
         return set;
-    }
-
-    /**
-     * Sets the store type to PEM if the file is PEM and the type is the default. The JVM detects JKS and PKCS12 itself.
-     */
-    private static void nameType(Map<String, String> set, Key<?> location, Key<String> type) {
-        String file = set.get(location.name());
-        if (file != null
-                && type.fallback().equals(set.getOrDefault(type.name(), type.fallback()))
-                && isPem(Path.of(file))) {
-            set.put(type.name(), PEM);
-        }
-    }
-
-    private static boolean isPem(Path file) {
-        try (InputStream bytes = Files.newInputStream(file)) {
-            return new String(bytes.readNBytes(PEM_PREFACE_BYTES), StandardCharsets.ISO_8859_1).contains(PEM_BEGINS);
-        } catch (IOException unreadable) {
-            return false; // reading the whole file reports the cause
-        }
     }
 
     /** Returns true if a certificate of the listener is valid for an IP address. */
     public boolean namesIpAddress() {
-        for (X509Certificate certificate : certificates()) {
+        for (CertificateChain chain : stores.identity().chains()) {
             try {
-                Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+                Collection<List<?>> names = chain.first().getSubjectAlternativeNames();
                 if (names != null
                         && names.stream().anyMatch(name -> name.getFirst().equals(IP_ADDRESS))) {
                     return true;
@@ -255,25 +211,8 @@ public record TlsConfig(
         return false;
     }
 
-    private List<X509Certificate> certificates() {
-        return certificatesOf(keys);
-    }
-
-    /** Returns the certificates that a key store can present. */
-    public static List<X509Certificate> certificatesOf(KeyManagerFactory keys) {
-        X509KeyManager store = (X509KeyManager) keys.getKeyManagers()[0];
-        return Stream.of("RSA", "EC", "EdDSA")
-                .map(type -> store.getServerAliases(type, null))
-                .filter(Objects::nonNull)
-                .flatMap(Stream::of)
-                .map(alias -> store.getCertificateChain(alias)[0])
-                .toList();
-    }
-
-    /** Returns true if every certificate that the listener can present has expired. */
-    public boolean isExpired() {
-        List<Instant> ends =
-                certificates().stream().map(it -> it.getNotAfter().toInstant()).toList();
-        return !ends.isEmpty() && ends.stream().allMatch(Instant.now()::isAfter);
+    /** Returns what the stores lack, if every handshake would fail for it. */
+    public Optional<String> lack() {
+        return stores.identity().lack().or(() -> stores.trust().lack().filter(any -> clientAuth.equals("required")));
     }
 }

@@ -3,7 +3,6 @@ package io.tailrace.broker.config;
 
 import static io.tailrace.broker.config.SecurityConfig.OAUTHBEARER;
 
-import io.tailrace.protocol.tls.TlsStores;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
@@ -112,7 +111,7 @@ public record TokenIssuer(
         Map<String, String> tls = new HashMap<>(SecurityConfig.loginOptions(settings, listener, OAUTHBEARER));
         tls.keySet().removeIf(option -> !option.startsWith("ssl."));
         try {
-            TlsStores.of(tls);
+            settings.stores("issuer " + listener.name(), tls);
         } catch (IllegalArgumentException unusable) {
             settings.problem("listener " + listener + ": the ssl.* options of oauthbearer.sasl.jaas.config: "
                     + unusable.getMessage());

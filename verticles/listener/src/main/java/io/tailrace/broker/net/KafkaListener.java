@@ -5,7 +5,6 @@ import io.netty.channel.Channel;
 import io.tailrace.broker.relay.RelayHeader;
 import io.tailrace.broker.relay.Routing;
 import io.tailrace.broker.request.ApiRegistry;
-import io.tailrace.broker.tls.TlsSettings;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -76,11 +75,6 @@ public final class KafkaListener {
                     deploymentId = id;
                     return bound.get();
                 });
-    }
-
-    /** Applies new TLS settings to future connections. It may block. */
-    public void renew(TlsSettings settings) {
-        config.tls().ifPresent(tls -> tls.renew(settings));
     }
 
     /**

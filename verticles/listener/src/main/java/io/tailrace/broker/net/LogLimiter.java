@@ -19,7 +19,7 @@ public final class LogLimiter {
         this(perSecond, WINDOW_MS);
     }
 
-    LogLimiter(int perWindow, long lengthMs) {
+    public LogLimiter(int perWindow, long lengthMs) {
         this.perWindow = perWindow;
         this.lengthMs = lengthMs;
     }

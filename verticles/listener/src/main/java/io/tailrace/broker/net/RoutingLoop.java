@@ -90,10 +90,10 @@ final class RoutingLoop {
 
     /** Returns null for a plaintext listener. */
     @Nullable
-    SslHandler newTlsHandler() {
+    SslHandler newTlsHandler(InetSocketAddress client) {
         return services.config()
                 .tls()
-                .map(tls -> tls.newHandler(ByteBufAllocator.DEFAULT))
+                .map(tls -> tls.newHandler(ByteBufAllocator.DEFAULT, client.getHostString(), client.getPort()))
                 .orElse(null);
     }
 

@@ -160,7 +160,7 @@ final class UnroutedConnection extends ChannelInboundHandlerAdapter {
 
     private void serve(boolean namesNode) {
         ChannelHandlerContext context = channel.pipeline().context(this);
-        SslHandler tls = loop.newTlsHandler();
+        SslHandler tls = loop.newTlsHandler(client);
         HangUpWatch.noticeHangUp(channel);
         channel.config().setAutoRead(true);
         List<ByteBuf> bytes = List.copyOf(early);
@@ -214,13 +214,8 @@ final class UnroutedConnection extends ChannelInboundHandlerAdapter {
         if (failure instanceof IOException && !(failure instanceof SSLException)) {
             Channels.close(channel);
         } else {
-            fail("TLS handshake failed: " + failure.getClass().getSimpleName() + ": " + summary(failure));
+            fail("TLS handshake failed: " + failure.getClass().getSimpleName() + ": " + TlsContext.describe(failure));
         }
-    }
-
-    /** Netty's message for bytes that are not TLS lists them all, and they may hold a password. */
-    private static String summary(Throwable failure) {
-        return TlsContext.describe(failure).replaceFirst("(?s)(not an SSL/TLS record).*", "$1");
     }
 
     @Override

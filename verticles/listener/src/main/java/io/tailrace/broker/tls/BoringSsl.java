@@ -43,7 +43,11 @@ public final class BoringSsl {
         if (runsOnMusl()) {
             return Optional.of("it is built for glibc, and this JVM uses musl");
         }
-        return Optional.ofNullable(OpenSsl.unavailabilityCause()).map(BoringSsl::describe);
+        try {
+            return Optional.ofNullable(OpenSsl.unavailabilityCause()).map(BoringSsl::describe);
+        } catch (LinkageError e) {
+            return Optional.of(Objects.requireNonNullElse(e.getCause(), e).toString());
+        }
     }
 
     /** Netty tries several file names, and attaches each failure. Only that of a file which exists tells the cause. */

@@ -27,7 +27,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * Netty's context for some settings, with the engine that suits them.
  *
  * @param description names the engine, and the reason if that is the JVM's
- * @param lacksLibrary true if BoringSSL was wanted, and did not load
+ * @param lacksLibrary true if BoringSSL was wanted, and does not work here
  */
 record EngineContext(SslContext netty, String description, boolean lacksLibrary) {
     /** The JVM's default. It applies to TLS 1.2; BoringSSL's tickets of TLS 1.3 last two days. */
@@ -39,6 +39,16 @@ record EngineContext(SslContext netty, String description, boolean lacksLibrary)
      * @throws SSLException if the settings force BoringSSL, and it cannot follow them
      */
     static EngineContext create(Role role, TlsSettings settings) throws SSLException, GeneralSecurityException {
+        return create(role, settings, EngineContext::withBoringSsl);
+    }
+
+    /** Creates a context of BoringSSL. */
+    interface NativeFactory {
+        SslContext create(Role role, TlsSettings settings, SSLEngine jvm) throws SSLException, GeneralSecurityException;
+    }
+
+    static EngineContext create(Role role, TlsSettings settings, NativeFactory boringSsl)
+            throws SSLException, GeneralSecurityException {
         SSLContext defaults = SSLContext.getInstance("TLS");
         defaults.init(null, new TrustManager[0], null);
         SSLEngine jvm = defaults.createSSLEngine();
@@ -52,10 +62,16 @@ record EngineContext(SslContext netty, String description, boolean lacksLibrary)
         Optional<String> unavailable = unwanted.isPresent()
                 ? Optional.empty()
                 : BoringSsl.load().map(cause -> "BoringSSL does not load: " + cause);
-        Optional<String> reason =
-                unwanted.or(() -> unavailable).or(() -> BoringSsl.obstacle(settings, jvm.getSSLParameters()));
+        Optional<String> reason = (unwanted.isPresent() ? unwanted : unavailable)
+                .or(() -> BoringSsl.obstacle(settings, jvm.getSSLParameters()));
         if (reason.isEmpty()) {
-            return new EngineContext(withBoringSsl(role, settings, jvm), "BoringSSL", false);
+            try {
+                return new EngineContext(boringSsl.create(role, settings, jvm), "BoringSSL", false);
+            } catch (SSLException | RuntimeException | LinkageError e) {
+                // A library that loads may still not work on this processor.
+                unavailable = Optional.of("BoringSSL fails: " + e + (e.getCause() == null ? "" : ": " + e.getCause()));
+                reason = unavailable;
+            }
         }
         if (settings.engine() == TlsEngine.NATIVE) {
             throw new SSLException(

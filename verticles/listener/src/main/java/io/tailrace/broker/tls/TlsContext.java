@@ -41,6 +41,7 @@ public final class TlsContext extends SslContext {
     private final Role role;
     private volatile TlsSettings settings;
     private volatile @Nullable EngineContext current;
+    private volatile @Nullable FailedHandshakes failures;
     private String logged = "";
 
     /**
@@ -81,16 +82,22 @@ public final class TlsContext extends SslContext {
         return this;
     }
 
-    /** Uses these settings for new connections. Unusable ones are logged, and change nothing. It blocks if they differ from the current ones. */
+    /** Reports the failed handshakes of later connections. */
+    public TlsContext reportTo(FailedHandshakes failures) {
+        this.failures = failures;
+        return this;
+    }
+
+    /**
+     * Uses these settings for new connections. It blocks if they differ from the current ones.
+     *
+     * @throws IllegalStateException if no allowed engine can follow them; nothing changes then
+     */
     public synchronized void renew(TlsSettings next) {
         if (next.equals(settings)) {
             return;
         }
-        try {
-            use(next);
-        } catch (IllegalStateException unusable) {
-            LOG.error("could not apply new TLS settings; keeping the current ones: {}", unusable.getMessage());
-        }
+        use(next);
         if (!logged.isEmpty()) {
             logEngine();
         }
@@ -135,7 +142,8 @@ public final class TlsContext extends SslContext {
                 return String.valueOf(it.getMessage());
             }
         }
-        return String.valueOf(failure.getMessage());
+        // Netty's message for bytes that are not TLS lists them all, and they may hold a password.
+        return String.valueOf(failure.getMessage()).replaceFirst("(?s)(not an SSL/TLS record).*", "$1");
     }
 
     @Override
@@ -172,22 +180,34 @@ public final class TlsContext extends SslContext {
 
     @Override
     protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls) {
-        return loaded().netty().newHandler(allocator);
+        return watch(loaded().netty().newHandler(allocator), null);
     }
 
     @Override
     protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls, Executor tasks) {
-        return loaded().netty().newHandler(allocator, tasks);
+        return watch(loaded().netty().newHandler(allocator, tasks), null);
     }
 
     @Override
     protected SslHandler newHandler(ByteBufAllocator allocator, String peerHost, int peerPort, boolean startTls) {
-        return newHandler(allocator, startTls);
+        return watch(loaded().netty().newHandler(allocator), peerHost);
     }
 
     @Override
     protected SslHandler newHandler(
             ByteBufAllocator allocator, String peerHost, int peerPort, boolean startTls, Executor tasks) {
-        return newHandler(allocator, startTls, tasks);
+        return watch(loaded().netty().newHandler(allocator, tasks), peerHost);
+    }
+
+    private SslHandler watch(SslHandler handler, @Nullable String peerHost) {
+        FailedHandshakes report = failures;
+        if (report != null) {
+            Object unused = handler.handshakeFuture().addListener(done -> {
+                if (!done.isSuccess()) {
+                    report.add(peerHost, done.cause());
+                }
+            });
+        }
+        return handler;
     }
 }

@@ -2,6 +2,7 @@
 package io.tailrace.broker.tls;
 
 import io.netty.handler.ssl.ClientAuth;
+import io.tailrace.protocol.tls.TlsStores;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,4 +24,17 @@ public record TlsSettings(
         ClientAuth clientAuth,
         boolean verifiesForeignKeys,
         Set<String> protocols,
-        List<String> cipherSuites) {}
+        List<String> cipherSuites) {
+
+    /** Returns these settings with other stores, which must include a key store. */
+    public TlsSettings with(TlsStores stores) {
+        return new TlsSettings(
+                engine,
+                stores.keys().orElseThrow(),
+                stores.trusted(),
+                clientAuth,
+                verifiesForeignKeys,
+                protocols,
+                cipherSuites);
+    }
+}

@@ -57,6 +57,8 @@ public final class HealthMonitor {
             ProblemCode.DISK_SLOW,
             ProblemCode.LINK_BROKEN,
             ProblemCode.CLIENTS_REFUSED,
+            ProblemCode.CERTIFICATE_UNUSABLE,
+            ProblemCode.CERTIFICATE_CHANGED,
             ProblemCode.CERTIFICATE_EXPIRING,
             ProblemCode.CERTIFICATE_EXPIRED);
 

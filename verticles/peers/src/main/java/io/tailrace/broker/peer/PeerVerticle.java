@@ -5,7 +5,6 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
 import io.tailrace.broker.trust.NodeTls;
-import io.tailrace.protocol.tls.TlsStores;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -195,15 +194,6 @@ public final class PeerVerticle extends VerticleBase {
             }
         }
         return false;
-    }
-
-    /** Presents and trusts these certificates from now on; see {@link NodeTls#renew}. */
-    public void renew(TlsStores certificates) {
-        try {
-            tls.renew(certificates);
-        } catch (IllegalStateException unusable) {
-            LOG.warn("this node keeps its current certificate for other nodes: {}", unusable.getMessage());
-        }
     }
 
     /** Returns the event loop of all incoming connections. Call this after the start. */

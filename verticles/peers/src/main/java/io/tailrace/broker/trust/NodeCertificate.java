@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.trust;
 
+import io.tailrace.protocol.tls.Der;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -38,22 +38,25 @@ record NodeCertificate(PrivateKey key, X509Certificate certificate) {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             KeyPair pair = generator.generateKeyPair();
-            byte[] algorithm = der(SEQUENCE, der(OBJECT_ID, ECDSA));
+            byte[] algorithm = Der.encode(SEQUENCE, Der.encode(OBJECT_ID, ECDSA));
             byte[] name = new X500Principal(NAME_BEGINS + proof.of(pair.getPublic())).getEncoded();
-            byte[] content = der(
+            byte[] content = Der.encode(
                     SEQUENCE,
-                    der(VERSION, der(INTEGER, new byte[] {2})), // X.509 version 3
-                    der(INTEGER, BigInteger.ONE.toByteArray()),
+                    Der.encode(VERSION, Der.encode(INTEGER, new byte[] {2})), // X.509 version 3
+                    Der.encode(INTEGER, BigInteger.ONE.toByteArray()),
                     algorithm,
                     name,
-                    der(SEQUENCE, time("20000101000000Z"), time("99991231235959Z")),
+                    Der.encode(SEQUENCE, time("20000101000000Z"), time("99991231235959Z")),
                     name,
                     pair.getPublic().getEncoded());
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(pair.getPrivate());
             signature.update(content);
-            byte[] whole = der(
-                    SEQUENCE, content, algorithm, der(BIT_STRING, new byte[] {0}, signature.sign())); // 0 bits unused
+            byte[] whole = Der.encode(
+                    SEQUENCE,
+                    content,
+                    algorithm,
+                    Der.encode(BIT_STRING, new byte[] {0}, signature.sign())); // 0 bits unused
             return new NodeCertificate(pair.getPrivate(), (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(whole)));
         } catch (GeneralSecurityException e) {
@@ -68,27 +71,6 @@ record NodeCertificate(PrivateKey key, X509Certificate certificate) {
     }
 
     private static byte[] time(String text) {
-        return der(GENERALIZED_TIME, text.getBytes(StandardCharsets.US_ASCII));
-    }
-
-    /** Encodes one ASN.1 value in DER: tag, length and content. */
-    private static byte[] der(int tag, byte[]... parts) {
-        ByteArrayOutputStream content = new ByteArrayOutputStream();
-        for (byte[] part : parts) {
-            content.writeBytes(part);
-        }
-        ByteArrayOutputStream value = new ByteArrayOutputStream();
-        value.write(tag);
-        int length = content.size();
-        if (length < 0x80) {
-            value.write(length);
-        } else {
-            byte[] digits = BigInteger.valueOf(length).toByteArray();
-            int from = digits[0] == 0 ? 1 : 0;
-            value.write(0x80 | digits.length - from);
-            value.write(digits, from, digits.length - from);
-        }
-        value.writeBytes(content.toByteArray());
-        return value.toByteArray();
+        return Der.encode(GENERALIZED_TIME, text.getBytes(StandardCharsets.US_ASCII));
     }
 }

@@ -10,12 +10,14 @@ import io.tailrace.broker.tls.BoringSsl;
 import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.tls.TlsSettings;
+import io.tailrace.broker.tls.TrialHandshake;
 import io.tailrace.protocol.tls.TlsStores;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.KeyManagerFactory;
@@ -74,7 +76,15 @@ public final class NodeTls {
                     BoringSsl.TLS_1_3_SUITES);
             TlsContext client = new TlsContext(NAME, TlsContext.Role.NODE_CLIENT, settings).load();
             TlsContext server = new TlsContext(NAME, TlsContext.Role.SERVER, settings).load();
-            TlsWarmUp.play(client.newEngine(ByteBufAllocator.DEFAULT), server.newEngine(ByteBufAllocator.DEFAULT));
+            try {
+                // This also warms up. The first handshake takes so long that other nodes would time out.
+                TrialHandshake.play(
+                        client.newEngine(ByteBufAllocator.DEFAULT), server.newEngine(ByteBufAllocator.DEFAULT));
+            } catch (SSLException e) {
+                throw new IllegalStateException(
+                        "this node does not believe its own certificate, or cannot encrypt: " + TlsContext.describe(e),
+                        e);
+            }
             return new Contexts(proof, client, server);
         }
     }
@@ -86,7 +96,7 @@ public final class NodeTls {
 
     /** Returns settings with a newly generated certificate, which is tested by a handshake. */
     public static NodeTls of(String secret, Mode mode) {
-        return of(secret, mode, TlsEngine.AUTO, new TlsStores(Optional.empty(), Optional.empty()));
+        return of(secret, mode, TlsEngine.AUTO, TlsStores.of(Map.of()));
     }
 
     /**
