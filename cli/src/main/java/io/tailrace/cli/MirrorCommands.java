@@ -8,6 +8,7 @@ import io.tailrace.cli.parser.Option;
 import io.tailrace.cli.text.DidYouMean;
 import io.tailrace.cli.text.Json;
 import io.tailrace.cli.text.Table;
+import io.tailrace.cli.text.TextFile;
 import io.tailrace.cli.wire.Address;
 import io.tailrace.cli.wire.Cluster;
 import io.tailrace.cli.wire.CommandException;
@@ -206,7 +207,7 @@ final class MirrorCommands {
             }
             properties.keySet().removeIf(key -> key.startsWith("ssl.truststore."));
             properties.put("ssl.truststore.type", "PEM");
-            properties.put("ssl.truststore.certificates", Files.readString(file, StandardCharsets.ISO_8859_1));
+            properties.put("ssl.truststore.certificates", TextFile.read(file).text());
         }
         if (call.has("--source-tls") || call.has("--source-ca")) {
             properties.put(

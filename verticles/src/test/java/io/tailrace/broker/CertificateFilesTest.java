@@ -165,7 +165,7 @@ final class CertificateFilesTest {
         "future.crt middle.crt, is not valid before, certificate-unusable",
         "client.crt middle.crt, lacks serverAuth, certificate-unusable",
         "expired.crt middle.crt, has expired, certificate-expired",
-        "ec.crt middle-expired.crt, CN=middle has expired, certificate-expired",
+        "ec.crt middle-expired.crt, the certificate CN=middle, certificate-expired",
         "ec.crt, the chain lacks the certificate CN=middle,",
         "ec.crt twin.crt, was not signed with,",
         "ec.crt middle.crt cut.crt, is incomplete,"

@@ -22,7 +22,7 @@ class CertificateWatchTest {
 
     private static Optional<String> code(int lifeDays, int ageDays) {
         Instant start = Instant.EPOCH;
-        return CertificateWatch.problem(
+        return CertificateChecks.expiry(
                         1,
                         "listener SSL",
                         start,

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.util.TrustManagerFactoryWrapper;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
-import io.tailrace.support.LogLines;
 import io.tailrace.support.TlsEngines;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
@@ -172,22 +173,34 @@ final class TlsContextTest {
     void settingsThatNeedTheJvmGetItUnlessBoringSslIsForced(String key, String versions, String suite, String reason)
             throws Exception {
         List<String> protocols = List.of(versions.split(" "));
-        try (LogLines log = new LogLines(TlsContext.class.getName())) {
-            listen(open(TlsEngine.AUTO, "EC", VERSIONS, List.of()));
-            assertThat(context.loaded().description()).isEqualTo("BoringSSL");
-            context.renew(open(TlsEngine.AUTO, key, Set.copyOf(protocols), List.of(suite)));
-            assertThat(context.loaded().description()).startsWith("the JVM's TLS, because " + reason);
+        listen(open(TlsEngine.AUTO, "EC", VERSIONS, List.of()));
+        assertThat(context.loaded().description()).isEqualTo("BoringSSL");
+        context.renew(open(TlsEngine.AUTO, key, Set.copyOf(protocols), List.of(suite)));
+        assertThat(context.loaded().description()).startsWith("the JVM's TLS, because " + reason);
 
-            TlsSettings forced = open(TlsEngine.NATIVE, key, Set.copyOf(protocols), List.of(suite));
-            assertThatThrownBy(new TlsContext("listener A", TlsContext.Role.SERVER, forced)::load)
-                    .hasMessageContaining("listener A cannot encrypt: ssl.engine is native, but " + reason);
-            context.renew(forced);
-            assertThat(log.messages())
-                    .anyMatch(line -> line.contains("keeping the current ones") && line.contains(reason));
-        }
+        TlsSettings forced = open(TlsEngine.NATIVE, key, Set.copyOf(protocols), List.of(suite));
+        assertThatThrownBy(new TlsContext("listener A", TlsContext.Role.SERVER, forced)::load)
+                .hasMessageContaining("listener A cannot encrypt: ssl.engine is native, but " + reason);
+        assertThatThrownBy(() -> context.renew(forced)).hasMessageContaining(reason);
         Client client = new Client("EC", protocols.getFirst());
         client.greeting();
         assertThat(client.cipherSuite).isEqualTo(suite);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aLibraryThatLoadsButCreatesNoContextLeadsToTheJvm() throws Exception {
+        EngineContext.NativeFactory broken = (role, settings, jvm) -> {
+            throw new SSLException("failed to create an SSL_CTX");
+        };
+        EngineContext auto =
+                EngineContext.create(TlsContext.Role.SERVER, open(TlsEngine.AUTO, "EC", VERSIONS, List.of()), broken);
+
+        assertThat(auto.netty()).isInstanceOf(JdkSslContext.class);
+        assertThat(auto.description()).contains("failed to create an SSL_CTX");
+        assertThatThrownBy(() -> EngineContext.create(
+                        TlsContext.Role.SERVER, open(TlsEngine.NATIVE, "EC", VERSIONS, List.of()), broken))
+                .hasMessageContainingAll("ssl.engine is native", "failed to create an SSL_CTX");
     }
 
     /** If BoringSSL accepts this client one day, {@code auto} may choose it for more ports. */
