@@ -93,7 +93,7 @@ final class HttpsEngine extends SSLEngineOptions {
         protected SslHandler newHandler(
                 ByteBufAllocator allocator, String peerHost, int peerPort, boolean startTls, Executor tasks) {
             HandshakeSteps steps = new HandshakeSteps();
-            return new Installer(real.newHandler(allocator, peerHost, peerPort, steps), steps);
+            return new Installer(real.newHandler(allocator, peerHost, peerPort, steps), steps, memory);
         }
     }
 
