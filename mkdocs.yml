@@ -146,6 +146,7 @@ nav:
       - reference/group-configs.md
       - reference/tokens.md
       - reference/metrics.md
+      - reference/memory.md
       - reference/jmx.md
       - reference/backup-status.md
       - Gateway protocol: reference/gateway-protocol.md

@@ -32,6 +32,19 @@ class LogsInMemoryTest {
     }
 
     @Test
+    void logsGiveWayWhileTheLimitIsLower() {
+        load("a", 0);
+        load("b", 1);
+        load("c", 2);
+
+        logs.limitTo(1);
+        assertThat(look(3)).containsExactly("a", "b");
+
+        logs.limitTo(100);
+        assertThat(logs.limit(0)).isEqualTo(3);
+    }
+
+    @Test
     void eachUseCountsAnew() {
         load("a", 0);
         usedAtMs.put("a", 100L);

@@ -75,6 +75,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
     private final GatewayMemory memory;
     private final int maxBytes;
     private final @Nullable Inflate inflate;
+    private final @Nullable Decoder decoder;
     private Listener listener = Listener.NOBODY;
 
     /** The fragments received so far of an incomplete message, or null if no message is incomplete. */
@@ -127,23 +128,40 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
         }
         replaced.pipeline().remove(WebSocketFrameEncoder.class);
         ConnectionMemory.upgraded(channel.channel());
-        if (inflate != null) {
-            letThroughPacked(replaced.pipeline());
+        this.decoder = replaceDecoder(replaced.pipeline());
+    }
+
+    /** Netty's decoder, which also reports the memory of an incomplete frame. */
+    private static final class Decoder extends WebSocket13FrameDecoder {
+
+        Decoder(WebSocketDecoderConfig config) {
+            super(config);
+        }
+
+        /** One byte keeps a whole buffer. The budget allows for buffers that are half empty. */
+        int keptBytes() {
+            ByteBuf kept = internalBuffer();
+            return kept.isReadable() ? Math.max(kept.readableBytes(), kept.capacity() / 2) : 0;
         }
     }
 
     /**
-     * Replaces Vert.x's frame decoder with one that accepts compressed frames. Vert.x's own rejects the reserved bit
-     * that marks them.
+     * Replaces Vert.x's frame decoder, which hides its buffer, and rejects the reserved bit of compressed frames.
+     * Returns null for pre-standard versions of the protocol, which keep their decoders.
      */
-    private void letThroughPacked(ChannelPipeline pipeline) {
+    private @Nullable Decoder replaceDecoder(ChannelPipeline pipeline) {
         ChannelHandlerContext strict = pipeline.context(WebSocket13FrameDecoder.class);
+        if (strict == null) {
+            return null;
+        }
         WebSocketDecoderConfig config = WebSocketDecoderConfig.newBuilder()
-                .allowExtensions(true)
+                .allowExtensions(inflate != null)
                 .maxFramePayloadLength(maxBytes)
                 .closeOnProtocolViolation(false)
                 .build();
-        pipeline.replace(strict.name(), strict.name(), new WebSocket13FrameDecoder(config));
+        Decoder own = new Decoder(config);
+        pipeline.replace(strict.name(), strict.name(), own);
+        return own;
     }
 
     /**
@@ -256,6 +274,7 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
 
     @Override
     public void channelReadComplete(ChannelHandlerContext same) {
+        ConnectionMemory.readHandled(channel.channel(), decoder == null ? 0 : decoder.keptBytes());
         if (!channel.channel().isOpen()) {
             discardInput();
         } else if (!hasReadMessage && !closing) {

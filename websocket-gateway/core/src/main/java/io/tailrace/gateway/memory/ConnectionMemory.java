@@ -36,13 +36,24 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     /** The index of this handler's flag among the channel's user-defined writability flags. */
     private static final int WRITABILITY_FLAG = 7;
 
-    /** An incomplete message is charged from this size on, so that a full node still takes ordinary ones. */
-    private static final int LARGE_MESSAGE_BYTES = 32 * 1024;
+    /** An incomplete message up to this size may exceed the limits a little, so that a full node still takes ordinary ones. */
+    private static final int SMALL_MESSAGE_BYTES = 32 * 1024;
+
+    /** Above the limits, a WebSocket is closed if it has begun a message, and completes none for this long. */
+    static final long UNFINISHED_MS = 5_000;
+
+    /** The charge of a connection covers a request head of this size. */
+    private static final int FREE_HEAD_BYTES = 4 * 1024;
+
+    /** Further bytes of a request are its body, which has its own charge. */
+    private static final int MAX_HEAD_BYTES = 48 * 1024;
 
     private final GatewayMemory memory;
     private final Channel channel;
     private Reservation reservation;
     private int heapBytes;
+
+    /** Checks an HTTP connection for traffic, or a WebSocket for an unfinished message. */
     private @Nullable Future<?> idleTimer;
 
     /** Null until the socket first leaves bytes unsent, which most never do. */
@@ -56,6 +67,10 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
 
     private int chargedUndecodedBytes;
 
+    /** The bytes of an HTTP request that has no response yet, up to the size of the largest head. */
+    private int headBytes;
+
+    private boolean hasCompletedMessage;
     private boolean isWebSocket;
     private boolean hasTraffic;
     private boolean hasUser;
@@ -91,6 +106,7 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
         if (it != null) {
             it.cancelIdleTimer();
             it.isWebSocket = true;
+            it.headBytes = 0;
             it.heapBytes += WEBSOCKET_BYTES - HTTP_BYTES;
             it.reservation.resize(it.heapBytes);
         }
@@ -101,7 +117,21 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
         ConnectionMemory it = of(channel);
         if (it != null) {
             it.fragmentBytes = keptBytes;
+            it.hasCompletedMessage |= keptBytes == 0;
             it.undecodedBytes = 0;
+        }
+    }
+
+    /**
+     * Reports that a WebSocket has handled all frames of a read.
+     *
+     * @param undecodedBytes the memory that its decoder keeps. The start of a frame can share a read with whole frames
+     */
+    public static void readHandled(Channel channel, int undecodedBytes) {
+        ConnectionMemory it = of(channel);
+        if (it != null) {
+            it.undecodedBytes = Math.max(it.undecodedBytes, undecodedBytes);
+            it.chargeUnfinished();
         }
     }
 
@@ -172,8 +202,12 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (isWebSocket && message instanceof ByteBuf bytes) {
-            undecodedBytes += bytes.readableBytes();
+        if (message instanceof ByteBuf bytes) {
+            if (isWebSocket) {
+                undecodedBytes += bytes.readableBytes();
+            } else {
+                headBytes = Math.min(MAX_HEAD_BYTES, headBytes + bytes.readableBytes());
+            }
         }
         ctx.fireChannelRead(message);
     }
@@ -181,19 +215,49 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         hasTraffic = true;
-        if (!reservation.tryResize((long) heapBytes + chargeOf(fragmentBytes + undecodedBytes))
-                || !tryChargeUndecoded(chargeOf(undecodedBytes))) {
+        if (isWebSocket) {
+            chargeUnfinished();
+        } else if (headBytes > FREE_HEAD_BYTES && !reservation.tryResizeForRequest((long) heapBytes + headBytes)) {
             abort();
         }
         ctx.fireChannelReadComplete();
     }
 
-    private static int chargeOf(int incompleteBytes) {
-        return incompleteBytes < LARGE_MESSAGE_BYTES ? 0 : incompleteBytes;
+    private void chargeUnfinished() {
+        long unfinishedBytes = (long) fragmentBytes + undecodedBytes;
+        long bytes = heapBytes + unfinishedBytes;
+        if (!channel.isOpen() || (bytes == reservation.bytes() && undecodedBytes == chargedUndecodedBytes)) {
+            return;
+        }
+        boolean fits = unfinishedBytes <= SMALL_MESSAGE_BYTES
+                ? reservation.tryResizeBriefly(bytes)
+                : reservation.tryResize(bytes);
+        if (!fits || !tryChargeUndecoded(undecodedBytes)) {
+            abort();
+        } else if (unfinishedBytes > 0 && idleTimer == null) {
+            hasCompletedMessage = false;
+            idleTimer = channel.eventLoop()
+                    .scheduleWithFixedDelay(this::checkUnfinished, UNFINISHED_MS, UNFINISHED_MS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** A large message was within the limits when it grew. A small one may hold the room that all others need. */
+    private void checkUnfinished() {
+        int unfinishedBytes = fragmentBytes + undecodedBytes;
+        if (unfinishedBytes == 0 || unfinishedBytes > SMALL_MESSAGE_BYTES) {
+            cancelIdleTimer();
+        } else if (!hasCompletedMessage
+                && channel.config().isAutoRead()
+                && (memory.isOverLimit() || memory.isOverUndecodedLimit())) {
+            memory.countEviction();
+            abort();
+        }
+        hasCompletedMessage = false;
     }
 
     private boolean tryChargeUndecoded(int bytes) {
-        if (bytes != chargedUndecodedBytes && !memory.tryAddUndecoded(bytes - chargedUndecodedBytes)) {
+        if (bytes != chargedUndecodedBytes
+                && !memory.tryAddUndecoded(bytes - chargedUndecodedBytes, bytes <= SMALL_MESSAGE_BYTES)) {
             return false;
         }
         chargedUndecodedBytes = bytes;
@@ -203,6 +267,10 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     @Override
     public void flush(ChannelHandlerContext ctx) {
         hasTraffic = true;
+        if (headBytes > FREE_HEAD_BYTES) {
+            reservation.resize(heapBytes);
+        }
+        headBytes = 0;
         ctx.flush();
         update(ctx);
     }

@@ -163,13 +163,38 @@ public final class GatewayMemory implements Shareable {
         }
 
         /**
+         * Like {@link #tryResize}, for state that a connected client needs for a moment. It may exceed the limit a
+         * little, so that a full node still serves its clients.
+         */
+        public boolean tryResizeBriefly(long newBytes) {
+            return tryResize(newBytes, extendedLimitBytes());
+        }
+
+        /** Like {@link #tryResize}, for the head of an HTTP request. It is admitted for as long as connections are. */
+        boolean tryResizeForRequest(long newBytes) {
+            return tryResize(newBytes, connectionLimitBytes());
+        }
+
+        private boolean tryResize(long newBytes, long maxBytes) {
+            if (newBytes > bytes && !admits("", newBytes - bytes, maxBytes)) {
+                return false;
+            }
+            resize(newBytes);
+            return true;
+        }
+
+        public long bytes() {
+            return bytes;
+        }
+
+        /**
          * Returns true if there is room for a published record, which the caller must then charge. Otherwise it counts a refusal.
          *
          * @param pendingBytes the heap of the client's other unacknowledged records
          */
         public boolean admitsPublish(long recordBytes, long pendingBytes) {
             return pendingBytes + recordBytes <= SMALL_PUBLISH_BYTES
-                    ? admits("", recordBytes, stateLimitBytes() + limitBytes / 32)
+                    ? admits("", recordBytes, extendedLimitBytes())
                     : admits(user, recordBytes, stateLimitBytes());
         }
 
@@ -218,10 +243,10 @@ public final class GatewayMemory implements Shareable {
     /**
      * Charges direct memory for incomplete frames, or releases it if {@code change} is negative. Returns false, and
      * counts a refusal, if the growth does not fit. Buffers grow by doubling, so the limit of an eighth keeps them
-     * within a quarter of the direct memory.
+     * within a quarter of the direct memory. Small frames get a little more, so that large ones cannot shut them out.
      */
-    boolean tryAddUndecoded(int change) {
-        if (change > 0 && undecodedBytes.get() + change > maxDirectBytes / 8) {
+    boolean tryAddUndecoded(int change, boolean isSmall) {
+        if (change > 0 && undecodedBytes.get() + change > maxDirectBytes / 8 + (isSmall ? maxDirectBytes / 64 : 0)) {
             refusals.incrementAndGet();
             return false;
         }
@@ -239,7 +264,7 @@ public final class GatewayMemory implements Shareable {
      * node still responds to probes, and tells clients when to retry.
      */
     boolean admitsConnection() {
-        return admits("", 0, stateLimitBytes() + limitBytes / 16);
+        return admits("", 0, connectionLimitBytes());
     }
 
     /** Returns true if the end user's share has room for these bytes. Otherwise it counts a refusal. */
@@ -289,6 +314,23 @@ public final class GatewayMemory implements Shareable {
         return state.limitBytes();
     }
 
+    private long extendedLimitBytes() {
+        return stateLimitBytes() + limitBytes / 32;
+    }
+
+    private long connectionLimitBytes() {
+        return stateLimitBytes() + limitBytes / 16;
+    }
+
+    /** Returns true while the state exceeds its limit, so that clients who hold memory without progress must go. */
+    public boolean isOverLimit() {
+        return state.isOverLimit();
+    }
+
+    boolean isOverUndecodedLimit() {
+        return undecodedBytes.get() > maxDirectBytes / 8;
+    }
+
     private long admissionBytes() {
         return (long) (stateLimitBytes() * ADMISSION_SHARE);
     }
@@ -335,7 +377,7 @@ public final class GatewayMemory implements Shareable {
         return evictions.get();
     }
 
-    void countEviction() {
+    public void countEviction() {
         evictions.incrementAndGet();
     }
 }

@@ -31,6 +31,9 @@ public interface Outlet {
     /** Reports that the next records are lost, which has ended the subscription. */
     void lost(String text);
 
+    /** Reports that the node has ended the subscription to free memory. The client may resume from its position. */
+    void evicted();
+
     /** Whether the socket is full. After returning true, the outlet must call {@link SubscriptionHost#socketDrained} when it has room. */
     boolean isFull();
 

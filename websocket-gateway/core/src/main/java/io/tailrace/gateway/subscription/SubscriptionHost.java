@@ -196,10 +196,24 @@ public final class SubscriptionHost implements TailMember, Delivery {
         int partitions =
                 Math.max(machine.ownPartitions(), Delivery.partitionsWithRecords(view.filter(), subscribedPartitions));
         // A resume frees its partitions one by one, so the charge falls only when the reads have ended.
-        if (confirmed && (partitions > chargedPartitions || (partitions < chargedPartitions && !machine.isReading()))) {
+        if (confirmed
+                && !left
+                && (partitions > chargedPartitions || (partitions < chargedPartitions && !machine.isReading()))) {
             chargedPartitions = partitions;
-            memory.resize(Delivery.heapBytes(view.filter(), partitions));
+            if (!tryResize(Delivery.heapBytes(view.filter(), partitions))) {
+                loop.memory().countEviction();
+                close();
+                outlet.evicted();
+            }
         }
+    }
+
+    /** A key can lie in all partitions. Above the limit, only a subscriber that still takes records may grow. */
+    private boolean tryResize(long bytes) {
+        boolean isRefused = bytes > memory.bytes()
+                && loop.memory().isOverLimit()
+                && (outlet.isFull() || !(machine.credit().isLeft() || machine.isReading()));
+        return !isRefused && memory.tryResizeBriefly(bytes);
     }
 
     /** Returns a new, sorted map of the positions before which the subscriber has all its records. */

@@ -224,6 +224,33 @@ final class KeyedReadsModelTest {
     }
 
     @Test
+    void stalledSubscribersOfAKeyInAllPartitionsStayWithinTheBudgetAndResume() {
+        open(48);
+        IntStream.range(0, 20).forEach(i -> subscribe("k", 0, LATEST));
+        cluster.sim.settle(0);
+        long admittedBytes = cluster.memory.stateBytes();
+        GatewayMemory node = cluster.services.getFirst().memory();
+        GatewayMemory.Reservation others = node.reserve(GatewayMemory.Use.TABLES, "", node.limitBytes());
+        List<SimSubscriber> stalled = subscribers.subList(1, 20);
+        stalled.forEach(it -> it.isFull = true);
+
+        cluster.partitions.forEach(log -> log.append(List.of("k"), 0, Compression.NONE, false));
+        cluster.sim.settle(0);
+
+        assertThat(cluster.memory.stateBytes()).isLessThanOrEqualTo(admittedBytes);
+        assertThat(stalled).allMatch(it -> it.evictions == 1);
+        subscribers.getFirst().assertHasAll();
+
+        others.close();
+        for (SimSubscriber subscriber : stalled) {
+            subscriber.isFull = false;
+            subscriber.connect(0, LATEST, Credit.UNLIMITED);
+        }
+        cluster.sim.settle(0);
+        finish();
+    }
+
+    @Test
     void positionsAreExactInTheMiddleOfADelivery() {
         open(1);
         IntStream.range(0, 3 * Serving.AT_ONCE).forEach(i -> subscribe("k" + i % 2, 0, LATEST));

@@ -41,6 +41,7 @@ final class SimSubscriber implements Outlet {
     SubscriptionHost host;
     long deliveredBytes;
     boolean isFull;
+    int evictions;
 
     private final SimGateways cluster;
     private final Map<Integer, Position> positions = new TreeMap<>();
@@ -162,6 +163,11 @@ final class SimSubscriber implements Outlet {
     @Override
     public void gone() {
         faults.add("gone");
+    }
+
+    @Override
+    public void evicted() {
+        evictions++;
     }
 
     @Override

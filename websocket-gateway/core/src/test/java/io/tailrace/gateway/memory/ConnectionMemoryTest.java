@@ -9,7 +9,9 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.gateway.memory.GatewayMemory.Use;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ConnectionMemoryTest {
@@ -102,6 +104,49 @@ class ConnectionMemoryTest {
         closed.finishAndReleaseAll();
         assertThat(beginLargeFrame().isOpen()).isTrue();
         assertThat(memory.refusals()).isEqualTo(1);
+    }
+
+    @Test
+    void smallUnfinishedFramesAreBounded() {
+        List<Link> links = Stream.generate(this::connect).limit(50).toList();
+        for (Link link : links) {
+            ConnectionMemory.upgraded(link);
+            link.writeInbound(Unpooled.wrappedBuffer(new byte[30_000]));
+        }
+
+        assertThat(links).filteredOn(Link::isOpen).hasSize(9);
+    }
+
+    @Test
+    void aFullNodeTakesASmallFrameInPiecesButDoesNotWaitForIt() {
+        Link quick = connect();
+        Link stalled = connect();
+        memory.add(Use.SUBSCRIPTIONS, memory.limitBytes() / 4 * 3);
+        for (Link link : List.of(quick, stalled)) {
+            ConnectionMemory.upgraded(link);
+            link.writeInbound(Unpooled.wrappedBuffer(new byte[5_000]));
+            assertThat(link.isOpen()).isTrue();
+        }
+
+        ConnectionMemory.frameHandled(quick, 0);
+        ConnectionMemory.readHandled(quick, 0);
+        quick.pass(2, ConnectionMemory.UNFINISHED_MS);
+        stalled.pass(1, ConnectionMemory.UNFINISHED_MS);
+
+        assertThat(quick.isOpen()).isTrue();
+        assertThat(stalled.isOpen()).isFalse();
+    }
+
+    @Test
+    void theHeadOfARequestIsChargedUntilItsResponse() {
+        Link link = connect();
+        long idleBytes = memory.stateBytes();
+
+        link.writeInbound(Unpooled.wrappedBuffer(new byte[30_000]));
+        assertThat(memory.stateBytes()).isEqualTo(idleBytes + 30_000);
+
+        link.send(1);
+        assertThat(memory.stateBytes()).isEqualTo(idleBytes);
     }
 
     private Link beginLargeFrame() {

@@ -58,6 +58,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class EventStream implements Outlet, TableSubscription.Output, KeepAliveConnection, Connection {
 
+    private static final long EVICTED_RETRY_MS = 5_000;
+
     private static final int WRITE_QUEUE_BYTES = 256 * 1024;
 
     /** The maximum number of bytes that are copied into the response at a time. */
@@ -281,6 +283,11 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
     @Override
     public void gone() {
         endWith(new JsonObject().put("text", "the topic was deleted"));
+    }
+
+    @Override
+    public void evicted() {
+        drain(EVICTED_RETRY_MS);
     }
 
     @Override

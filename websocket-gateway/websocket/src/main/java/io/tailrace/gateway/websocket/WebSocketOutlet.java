@@ -2,6 +2,7 @@
 package io.tailrace.gateway.websocket;
 
 import io.tailrace.gateway.frames.FrameWriter;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.GapReason;
@@ -152,6 +153,11 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
     @Override
     public void gone() {
         refused(ErrorCode.UNKNOWN_TOPIC, "the topic was deleted");
+    }
+
+    @Override
+    public void evicted() {
+        refused(ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
     }
 
     @Override

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryPlan;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.log.LogRead;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +35,24 @@ class FetchSessionsTest {
         assertThat(opened.sessionId()).isEqualTo(101);
         assertThat(next.error()).isEqualTo(Errors.NONE);
         assertThat(partitions(next)).containsExactly(0, 1);
+    }
+
+    @Test
+    void theOldestSessionsGiveWayToOtherUsesOfTheHeap() {
+        MemoryPlan plan = new MemoryPlan(512 * 3 * FetchSessions.PARTITION_BYTES);
+        MemoryAccount memory = plan.account(MemoryUse.FETCH_SESSIONS);
+        FetchSessions cache = new FetchSessions(10, memory, ids::incrementAndGet);
+        int older = cache.begin(request(0, 0, 0, 1), true, 0).sessionId();
+        int newer = cache.begin(request(0, 0, 0, 1), true, 1).sessionId();
+        assertThat(cache.size()).isEqualTo(2);
+
+        plan.account(MemoryUse.GROUPS).add(plan.freeBytes());
+        plan.reclaim();
+
+        assertThat(cache.sizeOf(older)).isZero();
+        assertThat(cache.sizeOf(newer)).isEqualTo(2);
+        cache.begin(request(newer, -1), true, 2);
+        assertThat(memory.usedBytes()).isZero();
     }
 
     @Test
