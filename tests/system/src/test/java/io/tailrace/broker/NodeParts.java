@@ -3,7 +3,11 @@ package io.tailrace.broker;
 
 import io.tailrace.broker.gateway.ClusterApis;
 import io.tailrace.broker.gateway.ClusterLogs;
+import io.tailrace.broker.gateway.StreamCalls;
 import io.tailrace.broker.registry.NodeRegistry;
+import io.tailrace.gateway.durable.DurableStreams;
+import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.log.LogConfig;
 import io.vertx.core.Vertx;
 import java.util.List;
 
@@ -16,6 +20,25 @@ public record NodeParts(NodeCore core, Vertx vertx, int nodeId) {
 
     public ClusterApis newApis() {
         return new ClusterApis(nodeId, core.metadata(), core.nodes);
+    }
+
+    /** Starts the durable streams, and serves the other nodes on the calling context. */
+    public DurableStreams startStreams(ClusterLogs logs, KeyLookups keys) {
+        StreamCalls calls = new StreamCalls(vertx, nodeId, core.metadata());
+        DurableStreams streams = new DurableStreams(
+                vertx,
+                new DurableStreams.Dependencies(
+                        nodeId,
+                        core.metadata(),
+                        logs,
+                        keys,
+                        calls,
+                        false,
+                        1,
+                        topic -> LogConfig.DEFAULT,
+                        (operation, status) -> {}));
+        calls.serve(streams);
+        return streams;
     }
 
     public NodeRegistry schemas() {

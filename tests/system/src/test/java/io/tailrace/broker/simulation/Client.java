@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.DisconnectException;
+import org.apache.kafka.common.errors.InvalidMetadataException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
@@ -31,6 +32,7 @@ import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -58,6 +60,7 @@ final class Client {
     private final Map<Integer, KafkaConnection> connections = new TreeMap<>();
     private final Map<TopicPartition, Integer> leaders = new HashMap<>();
     private final Map<String, Integer> coordinators = new HashMap<>();
+    private final Map<Short, Integer> unanswered = new HashMap<>();
 
     Client(SimCluster cluster) {
         cluster.count("clients");
@@ -141,7 +144,14 @@ final class Client {
                     cluster, process, cluster.host(nodeId).orElseThrow().node());
             connections.put(nodeId, connection);
         }
-        return (Future<R>) connection.send(request, (short) version, REQUEST_TIMEOUT_MS);
+        return (Future<R>) connection
+                .send(request, (short) version, REQUEST_TIMEOUT_MS)
+                .onFailure(lost -> unanswered.merge(request.apiKey(), 1, Integer::sum));
+    }
+
+    /** Returns how many requests have got no response. */
+    int unanswered(ApiKeys api) {
+        return unanswered.getOrDefault(api.id, 0);
     }
 
     <R> Future<R> sendToAnyNode(ApiMessage request, int version) {
@@ -169,24 +179,32 @@ final class Client {
         });
     }
 
-    /** @param errorCode after an error, the next request looks the leader up again */
+    /** Returns true if Kafka's clients look the leader up again. They retry any other error at the same node. */
+    static boolean leavesLeader(int errorCode) {
+        return Errors.forCode((short) errorCode).exception() instanceof InvalidMetadataException;
+    }
+
+    /** Returns true if Kafka's clients look the coordinator up again. */
+    static boolean leavesCoordinator(int errorCode) {
+        return errorCode == Errors.NOT_COORDINATOR.code() || errorCode == Errors.COORDINATOR_NOT_AVAILABLE.code();
+    }
+
     <R> Future<R> sendToLeader(TopicPartition partition, ApiMessage request, int version, ToIntFunction<R> errorCode) {
         return findLeader(partition)
                 .compose(found -> this.<R>send(leaders.get(partition), request, version))
                 .andThen(response -> {
-                    if (response.failed() || errorCode.applyAsInt(response.result()) != 0) {
+                    if (response.failed() || leavesLeader(errorCode.applyAsInt(response.result()))) {
                         leaders.remove(partition);
                     }
                 });
     }
 
-    /** @param errorCode after an error, the next request looks the coordinator up again */
     <R> Future<R> sendToCoordinator(
             CoordinatorType type, String key, ApiMessage request, int version, ToIntFunction<R> errorCode) {
         return findCoordinator(type, key)
                 .compose(nodeId -> this.<R>send(nodeId, request, version))
                 .andThen(response -> {
-                    if (response.failed() || errorCode.applyAsInt(response.result()) != 0) {
+                    if (response.failed() || leavesCoordinator(errorCode.applyAsInt(response.result()))) {
                         coordinators.remove(key);
                     }
                 });
@@ -218,7 +236,7 @@ final class Client {
                 .map(response -> Errors.forCode(only(response).errorCode())));
     }
 
-    private static ProduceRequestData produceRequest(TopicPartition partition, MemoryRecords batch, int acks) {
+    static ProduceRequestData produceRequest(TopicPartition partition, MemoryRecords batch, int acks) {
         ProduceRequestData request =
                 new ProduceRequestData().setAcks((short) acks).setTimeoutMs(8_000);
         request.topicData()
@@ -230,7 +248,7 @@ final class Client {
         return request;
     }
 
-    private static PartitionProduceResponse only(ProduceResponseData response) {
+    static PartitionProduceResponse only(ProduceResponseData response) {
         return response.responses().iterator().next().partitionResponses().getFirst();
     }
 

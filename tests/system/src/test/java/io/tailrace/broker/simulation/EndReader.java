@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +16,10 @@ import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
 /**
@@ -24,6 +29,7 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 final class EndReader {
 
     private final Workload workload;
+    private final SimCluster cluster;
     private final Client client;
     private final Host host;
     private final List<TopicPartition> partitions;
@@ -34,6 +40,7 @@ final class EndReader {
     EndReader(Workload workload, SimCluster cluster, Host host) {
         this.workload = workload;
         this.client = new Client(cluster);
+        this.cluster = cluster;
         this.host = host;
         this.partitions = Stream.of(Plan.EVENTS, Plan.TABLE, Plan.PLAIN)
                 .filter(cluster.plan.topics()::contains)
@@ -49,9 +56,35 @@ final class EndReader {
     }
 
     Future<?> run() {
-        return client.repeat(
-                () -> workload.isRunning() && !host.isRetired(),
-                () -> client.random.nextBoolean() ? fetch(client.pick(partitions)) : listOffsets());
+        return client.repeat(() -> workload.isRunning() && !host.isRetired(), () -> switch (client.random.nextInt(5)) {
+            case 0, 1 -> fetch(client.pick(partitions));
+            case 2, 3 -> listOffsets();
+            default -> findEpochEnd(client.pick(partitions));
+        });
+    }
+
+    /** Asks for the end of the newest epoch, as a consumer does that has read from its leader. */
+    private Future<?> findEpochEnd(TopicPartition partition) {
+        LongConsumer check = client.endCheck(partition, "OffsetForLeaderEpoch at node " + host.id());
+        PartitionImage newest = cluster.imageOf(partition);
+        OffsetForLeaderEpochRequestData request = new OffsetForLeaderEpochRequestData().setReplicaId(-1);
+        request.topics()
+                .add(new OffsetForLeaderTopic()
+                        .setTopic(partition.topic())
+                        .setPartitions(List.of(new OffsetForLeaderPartition()
+                                .setPartition(partition.partition())
+                                // A leader that stays may not know its new epoch yet, and detects that only by this
+                                // field.
+                                .setCurrentLeaderEpoch(newest.leader() == host.id() ? newest.leaderEpoch() : -1)
+                                .setLeaderEpoch(newest.leaderEpoch()))));
+        return client.<OffsetForLeaderEpochResponseData>send(host.id(), request, 4)
+                .map(response ->
+                        response.topics().find(partition.topic()).partitions().getFirst())
+                .onSuccess(end -> {
+                    if (end.errorCode() == 0) {
+                        check.accept(end.endOffset());
+                    }
+                });
     }
 
     private Future<?> fetch(TopicPartition partition) {

@@ -15,6 +15,7 @@ enum Feature {
     BACKUP,
     KEY_INDEX,
     SHARE_GROUPS,
+    DURABLE_STREAMS,
     SCHEMAS,
     REVOCATIONS,
     /** Groups that commit once, so that their offsets must survive in the log. */

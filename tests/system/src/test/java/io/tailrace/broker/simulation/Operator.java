@@ -90,7 +90,7 @@ final class Operator {
                                 .setPartitionIndex(partition.partition())
                                 .setOffset(-1)))));
         // The leader is looked up each time, because the requests are rare.
-        client.sendToLeader(partition, request, 2, response -> -1);
+        client.sendToLeader(partition, request, 2, response -> Errors.NOT_LEADER_OR_FOLLOWER.code());
     }
 
     /** Adds a node, which takes its share of the replicas. */

@@ -21,6 +21,7 @@ import static io.tailrace.broker.simulation.SimFault.SLOW_DISK;
 import static io.tailrace.broker.simulation.SimFault.STORE_OUTAGE;
 
 import io.tailrace.cluster.metadata.LeaderRacks;
+import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.log.TopicSettings;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -66,6 +67,9 @@ record Plan(
 
     /** The topic of the producers without idempotence. */
     static final String PLAIN = "plain";
+
+    /** The topic of the durable streams. */
+    static final String STREAMS = "streams";
 
     static final int PARTITIONS = 3;
     static final int COORDINATOR_PARTITIONS = 2;
@@ -172,6 +176,7 @@ record Plan(
                         1,
                         Sizes.PLAIN,
                         plain.pace);
+            case REPLACED_LEADER -> plain.with(Feature.DURABLE_STREAMS).with(Feature.SHARE_GROUPS);
             case REPLACED_SCHEMA_LEADER -> plain.withNodes(5, random).with(Feature.SCHEMAS);
             default -> plain;
         };
@@ -318,7 +323,14 @@ record Plan(
         if (Scenario.PLANNED.contains(scenario.kind()) || Scenario.HICCUPS.contains(scenario.kind())) {
             return List.of(EVENTS, BULK, EXPIRING, PLAIN);
         }
-        return has(Feature.COMPACTION) ? List.of(EVENTS, BULK, EXPIRING, TABLE) : List.of(EVENTS, BULK, EXPIRING);
+        List<String> topics = new ArrayList<>(List.of(EVENTS, BULK, EXPIRING));
+        if (has(Feature.COMPACTION)) {
+            topics.add(TABLE);
+        }
+        if (has(Feature.DURABLE_STREAMS)) {
+            topics.add(STREAMS);
+        }
+        return topics;
     }
 
     Map<String, String> topicSettings(String topic) {
@@ -326,6 +338,7 @@ record Plan(
         settings.put("min.insync.replicas", Integer.toString(minInSync));
         switch (topic) {
             case BULK -> settings.putAll(Map.of("segment.bytes", "1048576", "retention.bytes", "1048576"));
+            case STREAMS -> settings.put(StreamTopics.KEY, "true");
             case EXPIRING -> {
                 settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(SMALL_SEGMENT_BYTES));
                 settings.put("retention.bytes", Integer.toString(SMALL_SEGMENT_BYTES));
@@ -347,7 +360,7 @@ record Plan(
         if (has(Feature.RACKS) && has(Feature.LEADER_RACKS)) {
             settings.put(LeaderRacks.KEY, "rack-" + rackOf(2));
         }
-        if (has(Feature.TIERING) && !topic.equals(TABLE)) {
+        if (has(Feature.TIERING) && !topic.equals(TABLE) && !topic.equals(STREAMS)) {
             Map.Entry<String, String> local = (topic.equals(EVENTS) ? sizes : Sizes.PLAIN).localRetention;
             settings.put("remote.storage.enable", "true");
             settings.put(local.getKey(), local.getValue());

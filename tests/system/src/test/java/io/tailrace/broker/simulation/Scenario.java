@@ -64,6 +64,8 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         RECURRING_PAUSE,
         /** The leader of the schemas is replaced, and neither it nor a node that reads from it learns of that. */
         REPLACED_SCHEMA_LEADER,
+        /** A node that leads every partition is cut off and replaced, and keeps its clients. */
+        REPLACED_LEADER,
         /** Each node stops cleanly and starts again, and a preferred election follows. */
         ROLLING_RESTART,
         /** A node joins, replicas move, and the node leaves. */

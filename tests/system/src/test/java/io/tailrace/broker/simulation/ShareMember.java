@@ -84,12 +84,10 @@ final class ShareMember implements CheckingClient {
                 .setMaxRecords(500)
                 .setBatchSize(500);
         request.topics().add(topic);
-        // A deposed leader may still hand out records that its successor has stored as accepted.
-        boolean allKnowTheLeader = cluster.agreesOnLeader(partition);
         return client.<ShareFetchResponseData>sendToLeader(partition, request, 1, ShareMember::errorOf)
                 .compose(response -> errorOf(response) != 0
                         ? Future.succeededFuture()
-                        : accept(topicId, partition, only(response).acquiredRecords(), allKnowTheLeader));
+                        : accept(topicId, partition, only(response).acquiredRecords()));
     }
 
     private static ShareFetchResponseData.PartitionData only(ShareFetchResponseData response) {
@@ -100,7 +98,7 @@ final class ShareMember implements CheckingClient {
         return response.errorCode() != 0 ? response.errorCode() : only(response).errorCode();
     }
 
-    private Future<?> accept(Uuid topicId, TopicPartition partition, List<AcquiredRecords> ranges, boolean isCurrent) {
+    private Future<?> accept(Uuid topicId, TopicPartition partition, List<AcquiredRecords> ranges) {
         BitSet offsets = new BitSet();
         AcknowledgePartition acknowledged = new AcknowledgePartition().setPartitionIndex(partition.partition());
         for (AcquiredRecords range : ranges) {
@@ -112,7 +110,7 @@ final class ShareMember implements CheckingClient {
                             .setLastOffset(range.lastOffset())
                             .setAcknowledgeTypes(List.of(ACCEPT)));
         }
-        if (isCurrent && offsets.intersects(accepted.get(partition))) {
+        if (offsets.intersects(accepted.get(partition))) {
             workload.scheduler().violation("REDELIVERY: " + ranges + " of " + partition + " were accepted before");
         }
         delivered.get(partition).or(offsets);

@@ -18,7 +18,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 
@@ -125,16 +124,6 @@ final class SimCluster {
                 .flatMap(topic -> IntStream.range(0, topic.partitions().size())
                         .mapToObj(index -> new TopicPartition(topic.name(), index)))
                 .toList();
-    }
-
-    /** Returns true if all nodes serve, and know the partition's latest leader epoch. */
-    boolean agreesOnLeader(TopicPartition partition) {
-        Function<ClusterImage, Optional<Integer>> epoch =
-                it -> it.partition(partition.topic(), partition.partition()).map(PartitionImage::leaderEpoch);
-        Optional<Integer> latest = epoch.apply(image());
-        return hosts().stream()
-                .allMatch(host -> host.isServing()
-                        && epoch.apply(host.node().core().metadata().image()).equals(latest));
     }
 
     /** Describes the nodes that do not serve, and the partitions with a replica that is not in sync. */

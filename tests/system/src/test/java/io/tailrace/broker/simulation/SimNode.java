@@ -18,6 +18,7 @@ import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.tiering.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.Revocations;
 import io.tailrace.log.LogDirectories;
@@ -60,6 +61,7 @@ final class SimNode implements ClusterLinks {
     private NodeCore core;
     private Revocations revocations;
     private KeyIndexes keyIndexes;
+    private DurableStreams durableStreams;
     private long runsSinceMs = Long.MAX_VALUE;
     private boolean isServing;
     private boolean isStopping;
@@ -108,6 +110,10 @@ final class SimNode implements ClusterLinks {
 
     Revocations revocations() {
         return revocations;
+    }
+
+    DurableStreams durableStreams() {
+        return durableStreams;
     }
 
     KeyIndexes keyIndexes() {
@@ -183,6 +189,7 @@ final class SimNode implements ClusterLinks {
                 logs,
                 core.metadata(),
                 new KeyIndexes.Settings(config.node().id(), disk, Host.LOG_DIRECTORY.resolve("key-indexes"), 0, 1));
+        durableStreams = parts().startStreams(logs, keyIndexes);
         runsSinceMs = cluster.scheduler.nowMs();
         isServing = true;
     }
@@ -195,8 +202,9 @@ final class SimNode implements ClusterLinks {
             isStopping = true;
             main.runOnContext(signal -> {
                 revocations.close();
-                keyIndexes
+                durableStreams
                         .close()
+                        .transform(closed -> keyIndexes.close())
                         .transform(closed -> core.stop())
                         .onComplete(done -> cluster.scheduler.afterNanos(0, process::exit));
             });

@@ -99,6 +99,11 @@ public final class Simulation {
             case SHARED_STALL, SLOW_CONTROLLER, RECURRING_PAUSE ->
                 await("the delays do not end", new Hiccups(cluster, workload, operator)::run, cluster::defects);
             case HANGING_STORE -> hangStore(scenario.durationMs());
+            case REPLACED_LEADER ->
+                await(
+                        "clients stay at a replaced leader",
+                        new ReplacedLeader(cluster, workload, operator)::run,
+                        () -> workload.failingSince(scheduler.nowMs() - MAX_RESUME_MS));
             case REPLACED_SCHEMA_LEADER -> replaceSchemaLeader(scenario.durationMs());
             case ROLLING_RESTART, REASSIGNMENTS, DEMOTED_LEADER ->
                 await("the moves do not end", new PlannedMoves(cluster, workload, operator)::run, cluster::defects);

@@ -193,6 +193,14 @@ class SimulationTest {
         assertThat(report.violations()).as(() -> describe(report)).isEmpty();
     }
 
+    @Test
+    @Tag("cluster")
+    void aReplacedLeaderDecidesNothing() {
+        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.REPLACED_LEADER, 1, 0, Mistake.NONE), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+    }
+
     /** Aiven's issue 820. */
     @Test
     @Tag("cluster")

@@ -27,6 +27,7 @@ import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -34,7 +35,8 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 
 /**
  * Writes transactions with records in several partitions and a group's offset. It commits most, and aborts or abandons
- * the others. After an error it takes a new epoch, which also fences its own delayed requests.
+ * the others. After an error it takes a new epoch, which also fences its own delayed requests. It has no
+ * rival, so only a timeout or a lost InitProducerId of its own may fence it.
  */
 final class TransactionalProducer {
 
@@ -42,6 +44,12 @@ final class TransactionalProducer {
     static final String FAILED = "failed transactions";
 
     private static final int TIMEOUT_MS = 15_000;
+
+    /** A new coordinator leaves an open transaction at least this time, whatever its clock says. */
+    private static final int MIN_TIMEOUT_MS = 10_000;
+
+    static final Set<Errors> FENCINGS =
+            Set.of(Errors.PRODUCER_FENCED, Errors.INVALID_PRODUCER_EPOCH, Errors.INVALID_PRODUCER_ID_MAPPING);
 
     /** The offsets are only counters. They belong to a partition whose records are not checked. */
     private static final TopicPartition SOURCE = new TopicPartition(Plan.BULK, 0);
@@ -62,6 +70,9 @@ final class TransactionalProducer {
     private short epoch;
     private boolean needsEpoch = true;
     private long lastOffset;
+    private long transactionBeganMs;
+
+    private int fencingsByLostRequests;
 
     /** @param hasOwnEpochs whether it uses the protocol of KIP-890, in which each transaction has its own epoch */
     TransactionalProducer(Workload workload, Client client, boolean hasOwnEpochs) {
@@ -99,6 +110,7 @@ final class TransactionalProducer {
     }
 
     private Future<?> transact() {
+        transactionBeganMs = workload.nowMs();
         Future<Errors> written = Future.succeededFuture(Errors.NONE);
         for (int i = client.random.nextInt(3); i >= 0; i--) {
             TopicPartition partition = client.pick(Plan.partitions(Plan.EVENTS));
@@ -120,7 +132,9 @@ final class TransactionalProducer {
         Supplier<Future<Errors>> attempt = () -> Client.orNetworkError(request.get())
                 .map(error ->
                         error == Errors.NETWORK_EXCEPTION && !hasOwnEpochs ? Errors.TRANSACTION_ABORTABLE : error);
-        return previous.compose(error -> error != Errors.NONE ? previous : client.retry(20, attempt))
+        return previous.compose(error -> error != Errors.NONE
+                        ? previous
+                        : client.retry(20, attempt).onSuccess(this::checkFencing))
                 .onSuccess(error -> {
                     if (error == Errors.NONE) {
                         workload.onStep(activity);
@@ -129,6 +143,16 @@ final class TransactionalProducer {
                         workload.scheduler().log("TRANSACTION " + transactionalId + " gets " + error);
                     }
                 });
+    }
+
+    /** An InitProducerId without a response may still arrive, and so explains one fencing. */
+    private void checkFencing(Errors error) {
+        if (FENCINGS.contains(error)
+                && workload.nowMs() - transactionBeganMs < MIN_TIMEOUT_MS
+                && ++fencingsByLostRequests > client.unanswered(ApiKeys.INIT_PRODUCER_ID)) {
+            workload.scheduler()
+                    .violation("FALSE_FENCING: " + transactionalId + " got " + error + " in epoch " + epoch);
+        }
     }
 
     private Future<Errors> addPartition(TopicPartition partition) {

@@ -52,6 +52,7 @@ final class Workload {
                 case COMPACTION -> activities.add(new KeyedWriter(this, new Client(cluster), Plan.TABLE));
                 case KEY_INDEX -> activities.add(new KeyReader(this, new Client(cluster)));
                 case SHARE_GROUPS -> activities.add(new ShareMember(this, cluster));
+                case DURABLE_STREAMS -> activities.add(new StreamWriter(this, new Client(cluster)));
                 case SCHEMAS -> activities.add(new SchemaClient(this, new Client(cluster)));
                 case REVOCATIONS -> activities.add(new Revoker(this, new Client(cluster)));
                 case IDLE_GROUPS -> activities.add(new IdleGroups(this, new Client(cluster)));
