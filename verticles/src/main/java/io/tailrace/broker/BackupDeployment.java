@@ -58,7 +58,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource, BackupCopy {
                                 bus,
                                 metadata.view(),
                                 metadata.controller(),
-                                metadata.lease()::isHeld,
+                                () -> metadata.view().standing().isCurrent(),
                                 metadata.properties()::layers,
                                 nodes,
                                 markers,

@@ -267,8 +267,7 @@ public final class Broker {
         Metronome.setPeriodic(vertx, Traffic.INTERVAL_MS, traffic::tick);
         MetadataView view = core.metadata();
         int nodeId = config.node().id();
-        GroupLags lags =
-                new GroupLags(new GroupCoordinators(bus, view, nodeId, core.metadata.lease()), bus, view, nodeId);
+        GroupLags lags = new GroupLags(new GroupCoordinators(bus, view, nodeId), bus, view, nodeId);
         Scrape scrape = new Scrape(vertx, bus, view, lags, metrics);
         scrape.watchAvailability(core.metadata::setting, core.metadata::controllerSilenceMs);
         scrape.watchProblems(core.health.monitor());

@@ -136,7 +136,7 @@ final class BrokerApis {
                 MemoryPlans.of(vertx), config, bus, transactions, producerIds, metadata, authorizer, schemas, racks));
         apis.addAll(admin(config, metadata, live, gatekeeper.mutations(), authorizer));
         apis.addAll(access(gatekeeper.hasRules(), metadata, authorizer));
-        GroupCoordinators groups = new GroupCoordinators(bus, view, nodeId, metadata.lease());
+        GroupCoordinators groups = new GroupCoordinators(bus, view, nodeId);
         CoordinatorTopics topics = new CoordinatorTopics(view, metadata.controller(), config.internalTopics());
         apis.addAll(transactions(bus, transactions, producerIds, topics, groups, view, authorizer));
         ShareStates shares = new ShareStates(nodeId, bus, view, nodes);

@@ -302,7 +302,6 @@ public final class NodeCore {
                 health::changed,
                 metadata.controller(),
                 metadata.incarnationId(),
-                metadata.lease(),
                 new LogDirMoveThrottle(config.node().id()),
                 tiering.store());
         List<Future<?>> started = new ArrayList<>();
@@ -370,7 +369,7 @@ public final class NodeCore {
                 metadata.properties()::layers,
                 nodeId,
                 nodes,
-                new GroupCoordinators(bus, view, nodeId, metadata.lease()),
+                new GroupCoordinators(bus, view, nodeId),
                 rules);
         return new TransactionCoordinatorVerticle(
                 transactionDeps,

@@ -29,7 +29,6 @@ import io.tailrace.cluster.config.KafkaConfigPolicy;
 import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
 import io.tailrace.cluster.metadata.Incarnation;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -99,7 +98,9 @@ final class NodeMetadata {
                 new FailureDetector.Sources(new DiskProbe(vertx, directories.disk(), probed), links.pingLinks(vertx)),
                 reason -> broken.accept(new IllegalStateException(reason)));
         this.redirecting = new RedirectingControllerClient(
-                vertx, plane.client(), () -> view().isCutOff() ? detector().lostMs() : 0);
+                vertx,
+                plane.client(),
+                () -> view().standing().isCutOff() ? detector().lostMs() : 0);
         links.onEnded(plane::ended);
     }
 
@@ -111,18 +112,14 @@ final class NodeMetadata {
         return plane.incarnationId();
     }
 
-    Lease lease() {
-        return plane.detector();
-    }
-
     NodeState state() {
         if (detector().isWithdrawn()) {
             return NodeState.STALLED;
         }
-        if (view().isCutOff()) {
+        if (view().standing().isCutOff()) {
             return NodeState.STALE;
         }
-        return lease().isLost() ? NodeState.WITHOUT_CONTROLLER : NodeState.SERVING;
+        return view().standing().hasLostLease() ? NodeState.WITHOUT_CONTROLLER : NodeState.SERVING;
     }
 
     WitnessVerticle witness(Vertx vertx) {

@@ -25,8 +25,7 @@ final class RegistryDeployment {
                 metadata.view(),
                 bus,
                 new ClusterLogs(vertx, nodeId, bus, metadata.view(), calls),
-                new CoordinatorTopics(metadata.view(), metadata.controller(), registry.topics()),
-                metadata.lease());
+                new CoordinatorTopics(metadata.view(), metadata.controller(), registry.topics()));
         return new NodeRegistry(deps, registry.isEnabled());
     }
 }

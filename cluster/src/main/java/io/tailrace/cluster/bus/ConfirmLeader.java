@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.bus;
 
-/** Asks a shard whether this node leads a partition, and no successor had committed a record when the request was sent. */
-public record ConfirmLeader(PartitionKey partition) implements LogRequest<Boolean> {}
+import io.tailrace.cluster.bus.Authority.Proof;
+import java.util.Optional;
+
+/** Asks a shard for the proof that this node still leads a partition. Only a {@link Gate} sends this request. */
+public record ConfirmLeader(LeaderClaim claim) implements LogRequest<Optional<Proof>> {}

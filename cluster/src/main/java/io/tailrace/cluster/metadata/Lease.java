@@ -2,30 +2,19 @@
 package io.tailrace.cluster.metadata;
 
 /**
- * A node's assurance that it has not been replaced: the controller fences no running node whose lease is held.
+ * The state of a node's assurance that it has not been replaced: the controller fences no running node whose lease is held.
  *
- * <p>Without its lease, a node may be a stale leader or coordinator. It then acknowledges only committed records, and
- * gives no answer that means that nothing newer exists. Implementations are thread-safe and cheap.
+ * <p>A lease says nothing about a partition without the metadata that it covers, so request paths use {@link Standing}.
  */
-@FunctionalInterface
-public interface Lease {
-
-    /** Returns true while the lease is valid. A single node always holds it. */
-    boolean isHeld();
-
-    /**
-     * Returns true if a leader may acknowledge records that only it has. A demoted node may not, although it holds its
-     * lease, because a cluster with a node of an earlier release moves its leaderships without a handover.
-     */
-    default boolean coversUncommitted() {
-        return isHeld();
-    }
-
-    /**
-     * Returns true if the lease has been expired for longer than a renewal takes after a short pause. The node should
-     * then send its clients to other nodes.
-     */
-    default boolean isLost() {
-        return !isHeld();
-    }
+public enum Lease {
+    /** The lease is valid. A single node always holds it. */
+    HELD,
+    /** The lease is valid, but the controller may move the node's leaderships even if it does not resign. */
+    DEMOTED,
+    /** The lease has ended no longer ago than a renewal takes after a short pause. */
+    RENEWING,
+    /** The lease is lost, and so are those of most nodes. */
+    LOST_BY_MOST,
+    /** The lease is lost, and other nodes may have theirs. */
+    LOST
 }

@@ -18,25 +18,16 @@ public interface MetadataView {
      */
     void onChange(Consumer<ClusterImage> listener);
 
-    /**
-     * Returns true while this node holds its {@link Lease}. Otherwise the image may be outdated, and a topic that it
-     * lacks may exist.
-     */
-    default boolean isCurrent() {
-        return lease().isHeld();
+    /** Returns the lease together with the metadata that it covers. */
+    default Standing standing() {
+        // The lease is read first, because the node applies the metadata of a renewal before that renewal.
+        Lease lease = lease();
+        return new Standing(image(), lease);
     }
 
-    /**
-     * Returns true if this node should send its clients to other nodes. It has lost its lease, and does not know that most
-     * nodes have lost theirs too.
-     */
-    default boolean isCutOff() {
-        return lease().isLost();
-    }
-
-    /** Returns this node's lease. */
+    /** Returns the state of this node's lease. Only {@link #standing} calls this. */
     default Lease lease() {
-        return () -> true;
+        return Lease.HELD;
     }
 
     /** Reports that a node has not responded to a request, so that this node tests the link to it. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>It has lost records</b>, because segments were removed. While another replica may have them, readers and followers
  * wait, and are not told that the records are gone. The replica stays out of the ISR, and leads only as the last copy.
  *
- * <p><b>It does not know the end</b>, because it is a new leader, has no lease, resigns, or follows. It still serves committed
+ * <p><b>It does not know the end</b>, because it is a new leader, has no proof of its role, or follows. It still serves committed
  * records, but must not say that nothing newer exists.
  *
  * <p><b>It has missed a deletion.</b> A gap in the leader's log may have held a tombstone or a transaction marker for a
@@ -226,15 +226,13 @@ public final class Coverage {
     }
 
     /** Returns true if this log has each record that has been acknowledged with acks=all, committed here or not. */
-    public boolean hasAllAcknowledged(boolean hasLease) {
-        return leader.isLeading()
-                ? (hasLease && !leader.isResigning()) || !leader.hasFollowers()
-                : hasLease && isInSync();
+    public boolean hasAllAcknowledged(boolean isProven) {
+        return isProven && (leader.isLeading() || isInSync());
     }
 
     /** Returns true if no record at or above this replica's high watermark has been acknowledged with acks=all. */
-    public boolean knowsEnd(boolean hasLease) {
-        return hasAllAcknowledged(hasLease)
+    public boolean knowsEnd(boolean isProven) {
+        return hasAllAcknowledged(isProven)
                 && (leader.isLeading() ? leader.knowsHighWatermark() : leader.highWatermark() >= log.logEndOffset());
     }
 

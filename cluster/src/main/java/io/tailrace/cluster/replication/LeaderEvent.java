@@ -54,6 +54,9 @@ public sealed interface LeaderEvent<T> {
     /** The node's lease has begun or ended. A new machine assumes that it is held. */
     record LeaseChanged<T>(boolean isHeld) implements LeaderEvent<T> {}
 
+    /** The node has lost the controller, or has one again. A new machine assumes that it has one. */
+    record ControllerChanged<T>(boolean isLost) implements LeaderEvent<T> {}
+
     /** An append still waits although the node has lost its lease, so its producer should look for another leader. */
     record Abandoned<T>(T ticket) implements LeaderEvent<T> {}
 

@@ -50,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  * the stored ones, and every in-sync follower has synced its whole log, it <em>resigns</em> by a proposal. A successor
  * may lead from then on, so this leader no longer knows the end. Only a higher partition epoch undoes that, because it
  * fences the proposal. New appends are held, and rejected when the handover ends, so that their retries find the successor.
+ * Without a controller the handover cannot end, so it is suspended, and the leader stores appends again. If it has resigned, it
+ * acknowledges them only after their commit, so any successor has them.
  *
  * <p><b>Late replicas</b> were listed by a leader of an earlier release. The high watermark stands still while fewer
  * than {@code min.insync.replicas} in-sync replicas are not late. The leader proposes to empty the list when they have
@@ -109,10 +111,14 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     /** True if the pending proposal ends a handover. */
     private boolean isResigning;
 
+    /** True if appends were stored after the pending proposal to resign. */
+    private boolean hasResumed;
+
     /** True while the controller may elect a replica from the ELR, which must therefore miss no commit. */
     private boolean hasElr;
 
     private boolean hasLease = true;
+    private boolean lacksController;
     private boolean isCutOff;
     private long lastCommitMs = Long.MIN_VALUE / 2;
 
@@ -182,9 +188,18 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return hasLease;
     }
 
+    /** Returns the state as of the last {@link LeaderEvent.ControllerChanged}. */
+    public boolean lacksController() {
+        return lacksController;
+    }
+
+    private boolean isHandingOver() {
+        return replicas.handingOver() && !lacksController;
+    }
+
     /** Returns true if this node leads, and does not reject appends for being cut off or handing over. */
     boolean takesAppends() {
-        return leading && !isCutOff && !replicas.handingOver();
+        return leading && !isCutOff && !isHandingOver();
     }
 
     /** Returns true if the high watermark can rise without a decision of the controller. */
@@ -292,7 +307,9 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                     : "a former leader has followers or waiting appends";
             return true;
         }
-        assert !isResigning || (inSync.isPending() && awaitingDisk.isEmpty() && awaitingReplicas.isEmpty())
+        assert !isResigning
+                        || (inSync.isPending()
+                                && (hasResumed || (awaitingDisk.isEmpty() && awaitingReplicas.isEmpty())))
                 : "a resigning leader has no proposal, or has unanswered appends in its log";
         assert awaitingDisk.allEndAbove(acksOneOffset()) : "a durable append still waits";
         assert awaitingReplicas.allEndAbove(committed) : "a committed append still waits";
@@ -325,13 +342,17 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             case LeaderEvent.WriteFailed<T> failed -> onWriteFailed(failed);
             case LeaderEvent.Expired<T> expired -> refuseWaiting(expired.ticket(), Errors.REQUEST_TIMED_OUT);
             case LeaderEvent.LeaseChanged<T> changed -> onLeaseChanged(changed.isHeld());
+            case LeaderEvent.ControllerChanged<T> changed -> {
+                lacksController = changed.isLost();
+                yield List.of();
+            }
             case LeaderEvent.Abandoned<T> abandoned -> onAbandoned(abandoned.ticket(), nowMs);
             case LeaderEvent.Realigned<T> realigned -> onRealigned(realigned.logEndOffset(), nowMs);
         };
     }
 
     private void continueHandover(List<LeaderEffect<T>> effects) {
-        if (!leading || !replicas.handingOver()) {
+        if (!leading || !isHandingOver()) {
             held.all(ticket -> effects.add(new LeaderEffect.Refuse<>(ticket, Errors.NOT_LEADER_OR_FOLLOWER)));
         } else if (!inSync.isPending() && isDrained()) {
             isResigning = true;
@@ -351,7 +372,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private List<LeaderEffect<T>> onAppendRequested(LeaderEvent.AppendRequested<T> request) {
         Errors error = isCutOff ? Errors.NOT_LEADER_OR_FOLLOWER : check(request.leaderEpoch());
-        if (error == Errors.NONE && replicas.handingOver()) {
+        if (error == Errors.NONE && isHandingOver()) {
             if (request.acks() != 0) {
                 held.add(request.ticket(), stagedEndOffset);
                 return List.of();
@@ -369,6 +390,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private List<LeaderEffect<T>> onStaged(LeaderEvent.Staged<T> staged) {
         stagedEndOffset = Math.max(stagedEndOffset, staged.endOffset());
+        hasResumed |= isResigning && lacksController;
         boolean all = staged.acks() == ACKS_ALL;
         boolean counts = staged.endOffset() <= (all ? highWatermark.offset() : acksOneOffset());
         if (staged.acks() == 0 || counts) {
@@ -392,7 +414,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     /** Returns the offset up to which appends with acks=1 count. */
     private long acksOneOffset() {
-        return hasLease ? durableEndOffset : Math.min(durableEndOffset, highWatermark.offset());
+        return hasLease && !isResigning ? durableEndOffset : Math.min(durableEndOffset, highWatermark.offset());
     }
 
     private void acknowledgeAcksOne(List<LeaderEffect<T>> effects) {
@@ -451,6 +473,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         proposalUnsent = false;
         proposalLost = false;
         isResigning = false;
+        hasResumed = false;
         hasElr = changed.hasElr();
         followers.keySet().retainAll(changed.replicas());
         for (int replica : changed.replicas()) {
@@ -475,6 +498,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
         refuseBelowMinIsr(effects);
         advance(effects, nowMs);
+        acknowledgeAcksOne(effects);
         proposeNoneLate(effects);
         proposeEmptyElr(effects);
         return effects;
@@ -727,7 +751,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             effects.add(new LeaderEffect.AdvanceHighWatermark<>(committed));
             isCutOff = false;
             lastCommitMs = nowMs;
-            if (!hasLease) {
+            if (!hasLease || isResigning) {
                 acknowledgeAcksOne(effects);
             }
         }

@@ -121,7 +121,7 @@ final class Hiccups {
     private Future<?> requireLeases(Future<?> end) {
         for (Host host : cluster.hosts()) {
             cluster.oracle.require(
-                    host.node().core().metadata().lease().isHeld(), () -> "LOST_LEASE: node " + host.id());
+                    host.node().core().metadata().standing().isCurrent(), () -> "LOST_LEASE: node " + host.id());
         }
         if (!end.isComplete()) {
             scheduler.afterMs(CHECK_INTERVAL_MS, () -> requireLeases(end));

@@ -69,7 +69,9 @@ final class JointFailure {
         cluster.hosts().stream().filter(it -> !replicas.contains(it)).forEach(Host::losePower);
         List<MetadataView> views =
                 replicas.stream().map(it -> it.node().core().metadata()).toList();
-        return until(() -> views.stream().allMatch(it -> it.lease().isLost() && !it.isCutOff()))
+        return until(() -> views.stream()
+                        .allMatch(it ->
+                                it.standing().hasLostLease() && !it.standing().isCutOff()))
                 .compose(lost -> stallDisks(replicas))
                 .compose(stalled ->
                         cluster.scheduler.sleep(cluster.plan.scenario().durationMs()))

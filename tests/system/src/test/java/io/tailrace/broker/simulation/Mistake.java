@@ -52,6 +52,16 @@ public enum Mistake {
     UNSAVED_ABORTED_TRANSACTION,
     /** A coordinator gives the error of a fenced producer to all waiting requests. */
     FENCING_ERROR_FOR_ALL,
+    /** A leader answers from its cache of streams without a proof. */
+    STREAM_WITHOUT_PROOF,
+    /** A leader asks the coordinator about a transaction without a proof, and passes its error on. */
+    VERIFICATION_WITHOUT_PROOF,
+    /** A coordinator decides without a proof. */
+    COORDINATOR_WITHOUT_PROOF,
+    /** A leader hands out the records of a share group without a proof. */
+    SHARE_WITHOUT_PROOF,
+    /** A leader reports the end of an epoch without a proof. */
+    EPOCH_END_WITHOUT_PROOF,
     /** The metadata log commits an entry that its leader decided in an earlier term. */
     ENTRY_OF_AN_EARLIER_TERM,
     /** As {@link #ENTRY_OF_AN_EARLIER_TERM}, and a controller that wins the next election keeps its old term. */

@@ -176,7 +176,11 @@ record Plan(
                         1,
                         Sizes.PLAIN,
                         plain.pace);
-            case REPLACED_LEADER -> plain.with(Feature.DURABLE_STREAMS).with(Feature.SHARE_GROUPS);
+            // A transaction coordinator without clients has no failed write, and so keeps its old state.
+            case REPLACED_LEADER ->
+                (scenario.seed() % 2 == 0 ? plain : plain.withoutFeatures())
+                        .with(Feature.DURABLE_STREAMS)
+                        .with(Feature.SHARE_GROUPS);
             case REPLACED_SCHEMA_LEADER -> plain.withNodes(5, random).with(Feature.SCHEMAS);
             default -> plain;
         };
@@ -246,6 +250,10 @@ record Plan(
         Set<Feature> more = EnumSet.of(added);
         more.addAll(features);
         return new Plan(scenario, more, faults, nodes, racks, syncs, minInSync, sizes, pace);
+    }
+
+    private Plan withoutFeatures() {
+        return new Plan(scenario, Set.of(), faults, nodes, racks, syncs, minInSync, sizes, pace);
     }
 
     private Plan withNodes(int count, SplittableRandom random) {

@@ -3,7 +3,10 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.simulation.platform.Alters;
 import io.tailrace.broker.simulation.platform.Replaces;
+import io.tailrace.cluster.bus.Authority;
+import io.tailrace.cluster.bus.Authority.Proof;
 import io.tailrace.cluster.bus.ByteBudget;
+import io.tailrace.cluster.bus.Gate;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogReplay;
@@ -14,8 +17,10 @@ import io.tailrace.cluster.liveness.VoterReports;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.replication.FetchAnswer;
 import io.tailrace.cluster.replication.FetchPosition;
 import io.tailrace.cluster.replication.FollowerEffect;
@@ -33,6 +38,7 @@ import io.tailrace.log.PartitionLog;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.protocol.record.IntactBatches;
 import io.tailrace.protocol.record.RecordBatchView;
+import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -309,6 +315,37 @@ public final class PlantedMistakes {
         if (planted != Mistake.UNSAVED_ABORTED_TRANSACTION) {
             segments.flushChangedAborted();
         }
+    }
+
+    @Replaces(
+            value = Gate.class,
+            in = {"StreamHost$Led", "HostedCoordinator", "SharePartitionHost"})
+    public static void pass(Gate gate, Consumer<Proof> proven, Runnable refused) {
+        String skipping =
+                switch (planted) {
+                    case STREAM_WITHOUT_PROOF -> "StreamHost";
+                    case COORDINATOR_WITHOUT_PROOF -> "HostedCoordinator";
+                    case SHARE_WITHOUT_PROOF -> "SharePartitionHost";
+                    default -> null;
+                };
+        // The class of a lambda is named after the caller.
+        if (skipping != null && refused.getClass().getName().contains(skipping)) {
+            proven.accept(null);
+        } else {
+            gate.pass(proven, refused);
+        }
+    }
+
+    @Alters("Gates.leads")
+    public static Future<Boolean> leads(Future<Boolean> isProven) {
+        return planted == Mistake.VERIFICATION_WITHOUT_PROOF ? Future.succeededFuture(true) : isProven;
+    }
+
+    @Alters(value = "HostedPartitions.admit", in = "Lookups.epochEnd", lastArgument = true)
+    public static Authority authorityForEpochEnds(Authority authority) {
+        return planted == Mistake.EPOCH_END_WITHOUT_PROOF
+                ? new Authority(new Standing(ClusterImage.empty(""), Lease.HELD))
+                : authority;
     }
 
     @Alters("AppendErrors.concernsOneProducer")

@@ -12,16 +12,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 
 /**
  * One node leads every partition, and then loses the other nodes. Its successor changes streams and transactions. The node
@@ -53,7 +58,8 @@ final class ReplacedLeader {
 
     /** Completes when all clients have succeeded without the node, and its links are repaired. */
     Future<?> run() {
-        return leadAll()
+        return createTransactionLog()
+                .compose(created -> leadAll())
                 .compose(leads -> untilAllSucceed())
                 .compose(served -> initProducer())
                 .compose(begun -> inOrder(
@@ -81,9 +87,18 @@ final class ReplacedLeader {
                         requireNoReply(delete("continued").withCondition(last.offset())),
                         produce(11),
                         produce(12),
-                        endTransaction())))
+                        endTransaction(),
+                        fetchShared())))
                 .compose(refused -> untilAllSucceed())
                 .onSuccess(served -> repairs.forEach(Runnable::run));
+    }
+
+    private Future<Errors> createTransactionLog() {
+        FindCoordinatorRequestData request = new FindCoordinatorRequestData()
+                .setKeyType(CoordinatorType.TRANSACTION.id())
+                .setKey(TRANSACTIONAL_ID);
+        return client.retry(Integer.MAX_VALUE, () -> client.<FindCoordinatorResponseData>sendToAnyNode(request, 3)
+                .map(response -> Errors.forCode(response.errorCode())));
     }
 
     private Future<Void> leadAll() {
@@ -174,6 +189,14 @@ final class ReplacedLeader {
                 .setProducerEpoch(producer.producerEpoch());
         return client.<EndTxnResponseData>send(old.id(), request, 4)
                 .onSuccess(response -> requireMove("EndTxn", response.errorCode(), Client::leavesCoordinator));
+    }
+
+    private Future<?> fetchShared() {
+        Uuid topicId = cluster.image().topic(Plan.EVENTS).orElseThrow().id();
+        return client.<ShareFetchResponseData>send(
+                        old.id(), ShareMember.fetchRequest(topicId, new TopicPartition(Plan.EVENTS, 0), "late"), 1)
+                .onSuccess(response ->
+                        requireMove("ShareFetch", (short) ShareMember.errorOf(response), Client::leavesLeader));
     }
 
     private void requireMove(String request, short errorCode, IntPredicate moves) {

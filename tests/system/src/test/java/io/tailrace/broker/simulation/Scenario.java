@@ -111,6 +111,11 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
     public static Scenario of(long seed, Mistake mistake) {
         return switch (mistake) {
             case NO_BACK_PRESSURE -> new Scenario(Kind.OVERLOAD, seed, 40_000, mistake);
+            case STREAM_WITHOUT_PROOF,
+                    VERIFICATION_WITHOUT_PROOF,
+                    COORDINATOR_WITHOUT_PROOF,
+                    SHARE_WITHOUT_PROOF,
+                    EPOCH_END_WITHOUT_PROOF -> new Scenario(Kind.REPLACED_LEADER, seed, 0, mistake);
             case FENCING_ERROR_FOR_ALL -> new Scenario(Kind.FENCED_MARKERS, seed, 5_000, mistake);
             case MARKERS_LEFT_TO_AN_OLD_EPOCH -> new Scenario(Kind.EPOCH_DURING_MARKERS, seed, 15_000, mistake);
             case UNNOTICED_ELECTION -> new Scenario(Kind.AIMED_FAULTS, seed, 10_000, mistake);

@@ -70,21 +70,26 @@ final class ShareMember implements CheckingClient {
                 });
     }
 
-    /** Opens a session with one fetch, and closes it with the acknowledgement. */
-    private Future<?> fetch(TopicPartition partition) {
-        Uuid topicId = cluster.image().topic(Plan.EVENTS).orElseThrow().id();
+    static ShareFetchRequestData fetchRequest(Uuid topicId, TopicPartition partition, String member) {
         FetchTopic topic = new FetchTopic().setTopicId(topicId);
         topic.partitions().add(new FetchPartition().setPartitionIndex(partition.partition()));
         ShareFetchRequestData request = new ShareFetchRequestData()
                 .setGroupId(GROUP)
-                .setMemberId(MEMBER)
+                .setMemberId(member)
                 .setMaxWaitMs(100)
                 .setMinBytes(1)
                 .setMaxBytes(1 << 20)
                 .setMaxRecords(500)
                 .setBatchSize(500);
         request.topics().add(topic);
-        return client.<ShareFetchResponseData>sendToLeader(partition, request, 1, ShareMember::errorOf)
+        return request;
+    }
+
+    /** Opens a session with one fetch, and closes it with the acknowledgement. */
+    private Future<?> fetch(TopicPartition partition) {
+        Uuid topicId = cluster.image().topic(Plan.EVENTS).orElseThrow().id();
+        return client.<ShareFetchResponseData>sendToLeader(
+                        partition, fetchRequest(topicId, partition, MEMBER), 1, ShareMember::errorOf)
                 .compose(response -> errorOf(response) != 0
                         ? Future.succeededFuture()
                         : accept(topicId, partition, only(response).acquiredRecords()));
@@ -94,7 +99,7 @@ final class ShareMember implements CheckingClient {
         return response.responses().iterator().next().partitions().getFirst();
     }
 
-    private static int errorOf(ShareFetchResponseData response) {
+    static int errorOf(ShareFetchResponseData response) {
         return response.errorCode() != 0 ? response.errorCode() : only(response).errorCode();
     }
 

@@ -109,7 +109,7 @@ final class SimCluster {
                         known == null
                                 || known.fenced()
                                 || view.image().version() > next.version()
-                                || !view.lease().isHeld(),
+                                || !view.standing().isCurrent(),
                         () -> "FENCED_WITH_LEASE: node " + host.id());
             }
         }

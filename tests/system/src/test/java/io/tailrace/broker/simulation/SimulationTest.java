@@ -193,10 +193,11 @@ class SimulationTest {
         assertThat(report.violations()).as(() -> describe(report)).isEmpty();
     }
 
-    @Test
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2})
     @Tag("cluster")
-    void aReplacedLeaderDecidesNothing() {
-        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.REPLACED_LEADER, 1, 0, Mistake.NONE), directory);
+    void aReplacedLeaderDecidesNothing(long seed) {
+        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.REPLACED_LEADER, seed, 0, Mistake.NONE), directory);
 
         assertThat(report.violations()).as(() -> describe(report)).isEmpty();
     }

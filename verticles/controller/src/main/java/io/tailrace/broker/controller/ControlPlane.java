@@ -104,7 +104,7 @@ public final class ControlPlane {
         this.client = new BusControllerClient(vertx, channel, config.nodeId(), images);
         this.detector = new FailureDetector(vertx, this.config, heartbeatMs, images, log, evidence, verticle);
         images.voters(log::voterIds);
-        images.lease(detector);
+        images.lease(detector::lease);
         images.onRequestFailed(detector::requestFailed);
     }
 

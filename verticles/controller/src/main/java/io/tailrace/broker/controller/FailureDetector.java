@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * <p>Runs on the context of the {@link PingLinks}. The public methods are thread-safe, and {@link Heartbeat} calls the others
  * on the controller's context.
  */
-public final class FailureDetector implements Lease {
+public final class FailureDetector {
 
     private static final Logger LOG = LoggerFactory.getLogger(FailureDetector.class);
 
@@ -188,22 +188,18 @@ public final class FailureDetector implements Lease {
         return images.image().brokers().size() <= 1;
     }
 
-    @Override
-    public boolean isHeld() {
-        return !isHandingOver && isGranted();
+    Lease lease() {
+        if (!isHandingOver && isGranted()) {
+            return demotion.isEmpty() ? Lease.HELD : Lease.DEMOTED;
+        }
+        return isLost() ? Lease.LOST : Lease.RENEWING;
     }
 
     private boolean isGranted() {
         return isAlone() || SteadyClock.nowMs() < expiresMs;
     }
 
-    @Override
-    public boolean coversUncommitted() {
-        return demotion.isEmpty() && isHeld();
-    }
-
-    @Override
-    public boolean isLost() {
+    boolean isLost() {
         return (isWithdrawn || roundsWithoutLease >= LOST_ROUNDS) && !isGranted();
     }
 

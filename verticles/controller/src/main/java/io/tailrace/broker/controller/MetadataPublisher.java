@@ -32,7 +32,7 @@ public final class MetadataPublisher implements MetadataView {
     private volatile boolean isLossShared;
     private volatile Optional<MoveProgress> moves = Optional.empty();
     private volatile Supplier<List<Integer>> voters = List::of;
-    private volatile Lease lease = () -> true;
+    private volatile Supplier<Lease> lease = () -> Lease.HELD;
     private volatile IntConsumer failedRequests = nodeId -> {};
     private volatile Published newest = new Published(LogPosition.START, ClusterImage.empty(""));
 
@@ -48,16 +48,12 @@ public final class MetadataPublisher implements MetadataView {
 
     @Override
     public Lease lease() {
-        return lease;
+        Lease own = lease.get();
+        return own == Lease.LOST && isLossShared ? Lease.LOST_BY_MOST : own;
     }
 
-    void lease(Lease source) {
+    void lease(Supplier<Lease> source) {
         lease = source;
-    }
-
-    @Override
-    public boolean isCutOff() {
-        return !isLossShared && lease.isLost();
     }
 
     void lossShared(boolean isShared) {

@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.ConfirmEpochs;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.replication.Witnesses;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -19,7 +20,7 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * Confirms the epochs of leaders that have no lease ({@link Witnesses}). While this node has none either, it asks the others
- * about theirs, to tell whether it is {@linkplain MetadataPublisher#isCutOff cut off}.
+ * about theirs, to tell whether it is {@linkplain Standing#isCutOff cut off}.
  *
  * <p>Runs on an event loop, so it responds while the disks hang.
  */
@@ -62,11 +63,11 @@ public final class WitnessVerticle extends VerticleBase {
                                 .isEmpty())
                 .map(ConfirmEpochs.Part::partition)
                 .toList();
-        return new ConfirmEpochs.Reply(denied, metadata.lease().isHeld());
+        return new ConfirmEpochs.Reply(denied, metadata.standing().isCurrent());
     }
 
     private void survey() {
-        if (metadata.lease().isHeld()) {
+        if (metadata.standing().isCurrent()) {
             leases.clear();
             metadata.lossShared(false);
             return;

@@ -2,6 +2,7 @@
 package io.tailrace.broker.coordinator;
 
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.Gates;
 import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.config.ConfigLayers;
@@ -79,7 +80,13 @@ public final class CoordinatorHost<Q, A, F> {
         StateAdmission admission =
                 new StateAdmission(StateMemory.of(node.context().owner(), kind.memory()));
         this.dependencies = new HostedCoordinator.Dependencies(
-                node.context().owner(), node.context(), node.bus(), kind.codec(), admission, flush);
+                node.context().owner(),
+                node.context(),
+                node.bus(),
+                new Gates(node.bus(), node.metadata()),
+                kind.codec(),
+                admission,
+                flush);
     }
 
     /** Starts to follow the cluster image. Calls {@code onImage} after applying each one. */
@@ -159,7 +166,7 @@ public final class CoordinatorHost<Q, A, F> {
             callbacks.refused().accept(Errors.NOT_COORDINATOR);
             dependencies.flush().run();
         } else {
-            coordinator.request(request, callbacks);
+            coordinator.serve(request, callbacks);
         }
     }
 

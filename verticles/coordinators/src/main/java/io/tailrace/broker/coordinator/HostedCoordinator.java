@@ -3,7 +3,10 @@ package io.tailrace.broker.coordinator;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.bus.Gates;
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.Gate;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.coordinator.CoordinatorEffect;
 import io.tailrace.cluster.coordinator.CoordinatorEvent;
@@ -56,6 +59,7 @@ public final class HostedCoordinator<Q, A, F> {
             Vertx vertx,
             Context context,
             Bus bus,
+            Gates gates,
             CoordinatorRecordCodec codec,
             StateAdmission admission,
             Runnable flush) {}
@@ -66,6 +70,9 @@ public final class HostedCoordinator<Q, A, F> {
     private final Consumer<HostedCoordinator<Q, A, F>> onActive;
     private final Map<Long, Callbacks<A>> pending = new HashMap<>();
     private final ArrayDeque<CoordinatorEvent<Q>> events = new ArrayDeque<>();
+
+    /** Null unless this node leads the partition. */
+    private @Nullable Gate gate;
 
     private long lastTicket;
     private int leaderEpoch = -1;
@@ -102,10 +109,24 @@ public final class HostedCoordinator<Q, A, F> {
         return leaderEpoch;
     }
 
-    public void request(Q request, Callbacks<A> callbacks) {
+    /** Serves a client or another node. The gate comes first, so a replaced coordinator neither decides nor says that it is loading. */
+    void serve(Q request, Callbacks<A> callbacks) {
+        if (gate == null) {
+            refuse(callbacks, Errors.NOT_COORDINATOR);
+        } else {
+            gate.pass(proof -> submit(request, callbacks), () -> refuse(callbacks, Errors.NOT_COORDINATOR));
+        }
+    }
+
+    private void refuse(Callbacks<A> callbacks, Errors error) {
+        callbacks.refused().accept(error);
+        dependencies.flush().run();
+    }
+
+    /** Passes a request to the machine without the gate. Call this only for the coordinator's own work, whose answer stays on this node. */
+    public void submit(Q request, Callbacks<A> callbacks) {
         if (!dependencies.admission().admits(() -> machine.growth(request))) {
-            callbacks.refused().accept(Errors.POLICY_VIOLATION);
-            dependencies.flush().run();
+            refuse(callbacks, Errors.POLICY_VIOLATION);
             return;
         }
         long ticket = ++lastTicket;
@@ -118,11 +139,25 @@ public final class HostedCoordinator<Q, A, F> {
     }
 
     void elected(int epoch) {
+        if (epoch > leaderEpoch) {
+            replaceGate(dependencies.gates().open(new LeaderClaim(partition, epoch)));
+        }
         leaderEpoch = Math.max(leaderEpoch, epoch);
         feed(new CoordinatorEvent.Elected<>(epoch));
     }
 
+    private void replaceGate(@Nullable Gate next) {
+        Gate ended = gate;
+        gate = next;
+        if (ended != null) {
+            ended.close();
+        }
+    }
+
     void resigned(int epoch) {
+        if (epoch >= leaderEpoch) {
+            replaceGate(null);
+        }
         leaderEpoch = Math.max(leaderEpoch, epoch);
         feed(new CoordinatorEvent.Resigned<>(epoch));
     }

@@ -110,7 +110,7 @@ public final class GroupCoordinatorVerticle extends VerticleBase {
             Map<Uuid, String> names =
                     topicsToDrop.remove(coordinator.partition().partition());
             if (names != null) {
-                coordinator.request(new OffsetRequest.DropTopics(names), IGNORED);
+                coordinator.submit(new OffsetRequest.DropTopics(names), IGNORED);
             }
         }
     }

@@ -3,15 +3,13 @@ package io.tailrace.broker.group;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.bus.Gates;
 import io.tailrace.broker.request.RequestContext;
-import io.tailrace.cluster.bus.ConfirmLeader;
 import io.tailrace.cluster.bus.GroupCall;
 import io.tailrace.cluster.bus.GroupReply;
-import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.group.GroupRequest;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.OffsetRequest;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -20,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -38,13 +37,11 @@ public final class GroupCoordinators {
     private final Bus bus;
     private final MetadataView metadata;
     private final int nodeId;
-    private final Lease lease;
 
-    public GroupCoordinators(Bus bus, MetadataView metadata, int nodeId, Lease lease) {
+    public GroupCoordinators(Bus bus, MetadataView metadata, int nodeId) {
         this.bus = bus;
         this.metadata = metadata;
         this.nodeId = nodeId;
-        this.lease = lease;
     }
 
     /** Returns the partition of a group, as Kafka computes it. */
@@ -75,32 +72,21 @@ public final class GroupCoordinators {
         return ask(context, groupId, request, topic -> false);
     }
 
-    /**
-     * Sends a request to the coordinator of its group. A node that has lost its lease sends members away unless the
-     * replicas confirm that it leads, because it would keep answering their heartbeats while its successor expels them.
-     */
+    /** Sends a request to the coordinator of its group. */
     public Future<GroupReply> ask(GroupRequest request) {
-        // The lease is read first, because a renewal does not cover metadata that was read before it.
-        boolean hasLease = lease.isHeld();
         Optional<TopicImage> topic = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME);
         if (topic.isEmpty() || topic.get().partitions().isEmpty()) {
             return NOT_HERE;
         }
         List<PartitionImage> partitions = topic.get().partitions();
         int partition = partitionOf(request.groupId(), partitions.size());
-        if (partitions.get(partition).leader() != nodeId) {
-            return NOT_HERE;
-        }
-        // An outdated offset would make a consumer go back, so it is not worth even a moment's doubt.
-        boolean isInDoubt = request instanceof OffsetRequest.Fetch
-                ? !hasLease || partitions.get(partition).handingOver()
-                : lease.isLost();
-        if (!isInDoubt) {
-            return ask(partition, request);
-        }
-        PartitionKey key = PartitionKey.of(topic.get(), partition);
-        return bus.ask(bus.shardOf(key), new ConfirmLeader(key))
-                .transform(leads -> leads.succeeded() && leads.result() ? ask(partition, request) : NOT_HERE);
+        return partitions.get(partition).leader() == nodeId ? ask(partition, request) : NOT_HERE;
+    }
+
+    /** Runs a step that precedes a request to a group's coordinator; see {@link Gates#whileLeading}. */
+    public Future<Errors> whileCoordinating(String groupId, Supplier<Future<Errors>> step) {
+        return new Gates(bus, metadata)
+                .whileLeading(partitionOf(groupId).stream().toList(), step, Errors.NOT_COORDINATOR);
     }
 
     /** Returns true if the id is this node's. */
@@ -136,9 +122,18 @@ public final class GroupCoordinators {
     /** Sends a request to every coordinator of this node, and returns the replies in partition order. */
     public Future<List<GroupReply>> askAll(GroupRequest request) {
         return Future.all(ledPartitions().stream()
-                        .map(partition -> ask(partition, request))
+                        .map(partition -> ask(partition, request).map(reply -> unlessInDoubt(partition, reply)))
                         .toList())
                 .map(all -> all.list());
+    }
+
+    /** Callers skip a coordinator that has moved. One without a proof may have no successor that lists its groups. */
+    private GroupReply unlessInDoubt(int partition, GroupReply reply) {
+        return reply.equals(NOT_HERE.result())
+                        && metadata.standing().hasLostLease()
+                        && ledPartitions().contains(partition)
+                ? new GroupReply.Refused(Errors.COORDINATOR_NOT_AVAILABLE)
+                : reply;
     }
 
     /** Returns the partitions of {@code __consumer_offsets} that this node leads, in order. */

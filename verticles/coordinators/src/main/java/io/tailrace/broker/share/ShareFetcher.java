@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.ShareCall.Handout;
 import io.tailrace.cluster.share.ShareLimits;
 import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.protocol.Errors;
@@ -27,6 +28,11 @@ final class ShareFetcher {
     private final List<SharePartitionHost> shares;
     private final BiConsumer<ShareFetcher, ShareCall.Fetched> answer;
     private final List<Handout> handouts = new ArrayList<>();
+
+    /** The partitions that have passed their gates. The others hand out nothing, and get an error after the wait. */
+    private final BitSet proven = new BitSet();
+
+    private int gatesLeft;
 
     private int next;
     private int records;
@@ -76,7 +82,26 @@ final class ShareFetcher {
 
     void start() {
         shares.forEach(share -> share.await(this));
-        proceed();
+        busy = true;
+        gatesLeft = shares.size() + 1;
+        for (int i = 0; i < shares.size(); i++) {
+            int index = i;
+            shares.get(i)
+                    .admit(
+                            proof -> {
+                                proven.set(index);
+                                afterGate();
+                            },
+                            error -> afterGate());
+        }
+        afterGate();
+    }
+
+    private void afterGate() {
+        if (--gatesLeft == 0) {
+            busy = false;
+            proceed();
+        }
     }
 
     /** Reports that one of its partitions may have records now. */
@@ -106,7 +131,7 @@ final class ShareFetcher {
             if (share.failure() != Errors.NONE) {
                 handouts.add(Handout.refused(next, share.failure()));
                 next++;
-            } else if (share.mayHandOut() && !has(next)) {
+            } else if (proven.get(next) && share.mayHandOut() && !has(next)) {
                 busy = true;
                 share.handOut(this, next, fetch.maxRecords() - records, (int)
                         Math.min(Integer.MAX_VALUE, fetch.maxBytes() - bytes));
@@ -214,9 +239,8 @@ final class ShareFetcher {
         }
         stopWaitingForMore();
         shares.forEach(share -> share.leave(this));
-        if (handouts.isEmpty() && services.metadata().isCutOff()) {
-            // A successor may have records, and a member looks for it only after an error.
-            for (int index = 0; index < shares.size(); index++) {
+        for (int index = proven.nextClearBit(0); index < shares.size(); index = proven.nextClearBit(index + 1)) {
+            if (!has(index)) {
                 handouts.add(Handout.refused(index, Errors.NOT_LEADER_OR_FOLLOWER));
             }
         }

@@ -2,7 +2,10 @@
 package io.tailrace.broker.share;
 
 import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.bus.Gates;
+import io.tailrace.cluster.bus.Authority.Proof;
 import io.tailrace.cluster.bus.ByteBudget;
+import io.tailrace.cluster.bus.Gate;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -53,6 +56,7 @@ final class SharePartitionHost {
     private final ShareKey key;
     private final PartitionKey partition;
     private final int leaderEpoch;
+    private final Gate gate;
     private final Consumer<SharePartitionHost> onFailure;
 
     private final Set<ShareFetcher> waiting = new LinkedHashSet<>();
@@ -84,6 +88,7 @@ final class SharePartitionHost {
         this.key = key;
         this.partition = partition;
         this.leaderEpoch = leaderEpoch;
+        this.gate = new Gates(services.bus(), services.metadata()).open(new LeaderClaim(partition, leaderEpoch));
         this.onFailure = onFailure;
         this.writer = new ShareWriter(
                 services.vertx(),
@@ -103,6 +108,15 @@ final class SharePartitionHost {
 
     int leaderEpoch() {
         return leaderEpoch;
+    }
+
+    /** Passes a member's request through the gate. A successor may have accepted the records that are available here. */
+    void admit(Consumer<Proof> proven, Consumer<Errors> refused) {
+        if (failure != Errors.NONE) {
+            refused.accept(failure);
+            return;
+        }
+        gate.pass(proven, () -> refused.accept(Errors.NOT_LEADER_OR_FOLLOWER));
     }
 
     /** Returns the error that has ended deliveries here, or NONE. */

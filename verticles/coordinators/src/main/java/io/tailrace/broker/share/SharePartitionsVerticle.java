@@ -21,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -154,14 +155,20 @@ public final class SharePartitionsVerticle extends VerticleBase {
         for (int i = 0; i < errors.length; i++) {
             int index = i;
             ShareCall.PartitionAcks each = request.partitions().get(i);
-            share(request.groupId(), each.partition())
-                    .acknowledge(request.memberId(), each.acknowledgements(), error -> {
-                        errors[index] = error;
-                        missing[0]--;
-                        if (missing[0] == 0) {
-                            replies.reply(call, new ShareCall.Acknowledged(lockMs, Arrays.asList(errors)));
-                        }
-                    });
+            Consumer<Errors> done = error -> {
+                errors[index] = error;
+                missing[0]--;
+                if (missing[0] == 0) {
+                    replies.reply(call, new ShareCall.Acknowledged(lockMs, Arrays.asList(errors)));
+                }
+            };
+            SharePartitionHost share = share(request.groupId(), each.partition());
+            share.admit(
+                    proof -> {
+                        share.acknowledge(request.memberId(), each.acknowledgements(), done);
+                        replies.flush();
+                    },
+                    done.andThen(error -> replies.flush()));
         }
     }
 

@@ -104,7 +104,7 @@ public final class ShareStateVerticle extends VerticleBase {
         if (coordinator.isActive()) {
             Set<Uuid> topics = topicsToDrop.remove(coordinator.partition().partition());
             if (topics != null) {
-                coordinator.request(new ShareStateRequest.DropTopics(Set.copyOf(topics)), IGNORED);
+                coordinator.submit(new ShareStateRequest.DropTopics(Set.copyOf(topics)), IGNORED);
             }
         }
     }

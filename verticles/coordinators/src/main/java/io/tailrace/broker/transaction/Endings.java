@@ -59,7 +59,7 @@ final class Endings {
             return;
         }
         Term term = new Term(coordinator, coordinator.leaderEpoch());
-        coordinator.request(
+        coordinator.submit(
                 new TakeEnding(inProgress.getOrDefault(term, Set.of())),
                 new HostedCoordinator.Callbacks<>(
                         answer -> {
@@ -98,7 +98,7 @@ final class Endings {
         MarkersWritten written = new MarkersWritten(
                 transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
         term.coordinator()
-                .request(
+                .submit(
                         written,
                         new HostedCoordinator.Callbacks<>(
                                 answer -> {

@@ -67,8 +67,21 @@ public final class TransactionCoordinators {
         List<Future<TransactionReply>> replies = new ArrayList<>();
         topic().ifPresent(topic -> topic.partitions().stream()
                 .filter(partition -> partition.leader() == nodeId)
-                .forEach(partition -> replies.add(ask(partition.index(), request))));
+                .forEach(partition -> replies.add(
+                        ask(partition.index(), request).map(reply -> unlessInDoubt(partition.index(), reply)))));
         return Future.all(replies).map(all -> all.list());
+    }
+
+    /** Callers skip a coordinator that has moved. One without a proof may have no successor that lists its transactions. */
+    private TransactionReply unlessInDoubt(int partition, TransactionReply reply) {
+        return reply.equals(NOT_HERE.result())
+                        && metadata.standing().hasLostLease()
+                        && metadata.image()
+                                .partition(Topic.TRANSACTION_STATE_TOPIC_NAME, partition)
+                                .filter(it -> it.leader() == nodeId)
+                                .isPresent()
+                ? new TransactionReply.Refused(Errors.COORDINATOR_NOT_AVAILABLE)
+                : reply;
     }
 
     /** Checks that partitions belong to a producer's ongoing transaction. The coordinator may be on any node. */

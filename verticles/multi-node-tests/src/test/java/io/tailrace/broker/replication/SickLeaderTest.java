@@ -69,7 +69,7 @@ class SickLeaderTest {
     void reportsNoEndOffsetWithoutItsLease() {
         leader.hasLease(false);
         assertThat(leader.search(key, ListOffsetsRequest.LATEST_TIMESTAMP).error())
-                .isEqualTo(Errors.OFFSET_NOT_AVAILABLE);
+                .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
         assertThat(leader.search(key, ListOffsetsRequest.EARLIEST_TIMESTAMP).error())
                 .isEqualTo(Errors.NONE);
 

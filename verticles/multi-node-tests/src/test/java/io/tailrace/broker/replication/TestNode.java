@@ -30,7 +30,9 @@ import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.config.BrokerConfigKeys;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.Lease;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.LogSlice;
 import io.tailrace.protocol.time.SteadyClock;
@@ -46,6 +48,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -74,7 +78,7 @@ final class TestNode implements AutoCloseable {
     private final Uuid incarnation = Uuid.randomUuid();
     private final FailingDisk disk = new FailingDisk();
     private final List<PartitionLogVerticle> logs = new ArrayList<>();
-    private volatile Lease lease = () -> true;
+    private volatile BooleanSupplier lease = () -> true;
     private final List<String> deployed = new CopyOnWriteArrayList<>();
 
     TestNode(int id, Path directory, TestController controller, TestWire wire) {
@@ -105,7 +109,7 @@ final class TestNode implements AutoCloseable {
         ShardSettings rules = new ShardSettings(id, 64, 100, 2, 60_000, 86_400_000, replicaLagMaxMs, true);
         ShardDependencies deps = new ShardDependencies(
                 bus,
-                controller,
+                new OwnView(),
                 directories,
                 image -> ConfigLayers.of(image, id, KEYS, Map.of()),
                 LogMetrics.none(),
@@ -116,7 +120,6 @@ final class TestNode implements AutoCloseable {
                 () -> {},
                 controller,
                 incarnation,
-                () -> lease.isHeld(),
                 new LogDirMoveThrottle(id),
                 Optional.empty());
         for (int shard = 0; shard < shards; shard++) {
@@ -304,7 +307,7 @@ final class TestNode implements AutoCloseable {
         lease(() -> is);
     }
 
-    void lease(Lease replacement) {
+    void lease(BooleanSupplier replacement) {
         lease = replacement;
     }
 
@@ -382,5 +385,23 @@ final class TestNode implements AutoCloseable {
             await(vertx.undeploy(deployed.get(last)));
         }
         await(vertx.close());
+    }
+
+    /** The controller's metadata, with this node's lease. */
+    private final class OwnView implements MetadataView {
+        @Override
+        public ClusterImage image() {
+            return controller.image();
+        }
+
+        @Override
+        public void onChange(Consumer<ClusterImage> listener) {
+            controller.onChange(listener);
+        }
+
+        @Override
+        public Lease lease() {
+            return lease.getAsBoolean() ? Lease.HELD : Lease.LOST;
+        }
     }
 }

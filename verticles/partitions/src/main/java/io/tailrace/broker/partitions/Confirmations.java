@@ -3,9 +3,10 @@ package io.tailrace.broker.partitions;
 
 import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.cluster.bus.Addresses;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.ConfirmEpochs;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.Lease;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -15,17 +16,17 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Stands in for a lost lease. A request that depends on the lease first waits for a round, in which the
+ * Collects the evidence for a shard's {@link Authority}. Without the lease, a request waits for a round, in which the
  * {@linkplain io.tailrace.cluster.replication.Witnesses witnesses} of its partitions confirm the leader's epoch.
  *
- * <p>A confirmation holds only for requests that arrived before its round began. So one round runs at a time, and each
- * request replaces the results for its partitions: by a new round or, if it does not wait, by dropping all results.
+ * <p>A confirmation holds only for requests that arrived before its round began. So one round runs at a time, and only its
+ * own requests get its results. A renewed lease ends every wait.
  *
  * <p>Confined to the shard's thread.
  */
@@ -33,15 +34,18 @@ final class Confirmations {
 
     private static final long TIMEOUT_MS = 1_000;
 
-    private record Waiting(List<PartitionKey> partitions, Runnable next) {}
+    private static final long LEASE_CHECK_MS = 20;
 
-    private final Lease lease;
+    private record Waiting(List<PartitionKey> partitions, Consumer<Authority> next) {}
+
+    /** A request that its round has left without a proof, while the lease may still be renewed. */
+    private record Parked(Waiting request, Map<PartitionKey, Integer> confirmed) {}
+
+    private final Vertx vertx;
+    private final MetadataView metadata;
     private final NodeChannel<ConfirmEpochs, ConfirmEpochs.Reply> channel;
     private final Supplier<HostedPartitions> partitions;
     private final Runnable afterRound;
-
-    /** The confirmed leader epochs. Dropping them replaces the map, which also drops the results of a running round. */
-    private Map<PartitionKey, Integer> confirmed = new HashMap<>();
 
     /** The nodes whose last request has failed. No round waits for them, so that they delay no other partition. */
     private final Set<Integer> silent = new HashSet<>();
@@ -51,54 +55,38 @@ final class Confirmations {
 
     private List<Waiting> queued = new ArrayList<>();
     private List<Waiting> running = List.of();
+    private List<Parked> parked = new ArrayList<>();
+    private long rounds;
+    private long timerId = -1;
     private boolean isClosed;
 
     /** @param afterRound lets the shard finish its pending work and send replies */
     Confirmations(Vertx vertx, ShardDependencies deps, Supplier<HostedPartitions> partitions, Runnable afterRound) {
-        this.lease = deps.lease();
+        this.vertx = vertx;
+        this.metadata = deps.metadata();
         this.channel = NodeChannel.withBuffers(
                 vertx, deps.metadata(), Addresses::witness, ConfirmEpochs.class, ConfirmEpochs.Reply.class);
         this.partitions = partitions;
         this.afterRound = afterRound;
     }
 
-    /** Returns true if the lease or a confirmation rules out that this node was replaced without its consent. */
-    boolean isAssured(PartitionKey key) {
-        return hasLease(key)
-                || Objects.equals(confirmed.get(key), partitions.get().leaderEpoch(key));
-    }
-
-    /** Returns true if the node holds its lease, and this shard has applied the partition's newest leader epoch. */
-    boolean hasLease(PartitionKey key) {
-        return lease.isHeld() && !partitions.get().isOutdated(key);
-    }
-
-    /**
-     * Returns true if the partition's leader may acknowledge records that only it has. A renewed lease counts only if
-     * the node's metadata names no successor. The lease is read first, because the node updates its metadata before it.
-     */
-    boolean coversUncommitted(HostedPartition partition) {
-        return lease.coversUncommitted()
-                && (partition.leader().hasLease()
-                        || partitions.get().newestEpoch(partition.key())
-                                <= partition.leader().leaderEpoch());
-    }
-
-    /** Returns true if a request that has just arrived must {@link #await} a round. Call this once for each. */
-    boolean mustAwait() {
-        if (lease.isLost() && !isClosed) {
-            return true;
-        }
-        if (!confirmed.isEmpty() || !running.isEmpty() || !silent.isEmpty()) {
-            confirmed = new HashMap<>();
+    /** Returns the authority that the lease alone gives to the requests that have arrived. */
+    Authority now() {
+        Authority authority = new Authority(metadata.standing());
+        if (!silent.isEmpty() && !authority.needsWitnesses()) {
             silent.clear();
         }
-        return false;
+        return authority;
     }
 
-    /** Runs {@code next} after a round that has these partitions, whatever its result is. */
-    void await(List<PartitionKey> keys, Runnable next) {
-        queued.add(new Waiting(keys, next));
+    /** Calls {@code next} after a round that has these partitions, whatever its result is. */
+    void await(List<PartitionKey> keys, Consumer<Authority> next) {
+        if (isClosed || keys.stream().noneMatch(partitions.get()::leads)) {
+            next.accept(now());
+        } else {
+            queued.add(new Waiting(keys, next));
+            watchLease();
+        }
     }
 
     /** Begins a round for the queued requests, unless one is running. */
@@ -108,22 +96,17 @@ final class Confirmations {
         }
         running = queued;
         queued = new ArrayList<>();
+        long round = ++rounds;
         Set<PartitionKey> keys = new LinkedHashSet<>();
         running.forEach(it -> keys.addAll(it.partitions()));
         Map<PartitionKey, Integer> epochs = new HashMap<>();
-        Map<PartitionKey, Integer> results = confirmed;
-        Runnable end = () -> {
-            keys.forEach(results::remove);
-            results.putAll(epochs);
-            resume();
-        };
         Future<?> responses = ask(keys, epochs);
         if (responses.isComplete()) {
-            end.run();
+            endRound(epochs);
         } else {
             responses.onComplete(all -> {
-                if (!isClosed) {
-                    end.run();
+                if (round == rounds && !running.isEmpty()) {
+                    endRound(epochs);
                     afterRound.run();
                 }
             });
@@ -173,19 +156,55 @@ final class Confirmations {
         }
     }
 
-    private void resume() {
+    private void endRound(Map<PartitionKey, Integer> confirmed) {
         List<Waiting> ended = running;
         running = List.of();
-        ended.forEach(it -> it.next().run());
+        ended.forEach(request -> resume(request, confirmed));
     }
 
-    /** Lets all requests continue unconfirmed, because the shard stops. */
+    private void resume(Waiting request, Map<PartitionKey, Integer> confirmed) {
+        Authority authority = new Authority(metadata.standing(), confirmed);
+        HostedPartitions hosted = partitions.get();
+        if (authority.isRenewing()
+                && !isClosed
+                && request.partitions().stream()
+                        .anyMatch(key -> hosted.leads(key) && hosted.prove(key, authority) == null)) {
+            parked.add(new Parked(request, confirmed));
+        } else {
+            request.next().accept(authority);
+        }
+    }
+
+    /** Another thread renews the lease, and tells nobody. */
+    private void watchLease() {
+        if (timerId < 0 && !(queued.isEmpty() && running.isEmpty() && parked.isEmpty())) {
+            timerId = vertx.setTimer(LEASE_CHECK_MS, due -> {
+                timerId = -1;
+                if (!isClosed) {
+                    resumeDue();
+                    afterRound.run();
+                    watchLease();
+                }
+            });
+        }
+    }
+
+    private void resumeDue() {
+        List<Parked> before = parked;
+        parked = new ArrayList<>();
+        before.forEach(it -> resume(it.request(), it.confirmed()));
+        if (isClosed || !now().needsWitnesses()) {
+            endRound(Map.of());
+            running = queued;
+            queued = new ArrayList<>();
+            endRound(Map.of());
+        }
+    }
+
+    /** Lets all requests continue without a further round, because the shard stops. */
     void close() {
         isClosed = true;
-        confirmed = new HashMap<>();
-        resume();
-        running = queued;
-        queued = new ArrayList<>();
-        resume();
+        vertx.cancelTimer(timerId);
+        resumeDue();
     }
 }

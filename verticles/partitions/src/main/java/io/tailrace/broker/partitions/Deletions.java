@@ -4,6 +4,7 @@ package io.tailrace.broker.partitions;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.controller.ControllerClient;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ControllerRequest;
@@ -115,13 +116,14 @@ final class Deletions {
         this.leaders = leaders;
     }
 
-    void onDelete(Call<?> call, DeleteRecords request, HostedPartitions partitions, long nowMs) {
+    void onDelete(Call<?> call, DeleteRecords request, Authority authority, HostedPartitions partitions, long nowMs) {
         Pending asked = new Pending(call, request.parts().size());
         for (int i = 0; i < request.parts().size(); i++) {
             DeleteRecords.Part part = request.parts().get(i);
             HostedPartition partition = partitions.find(part.partition(), nowMs);
-            if (partition == null) {
-                asked.results[i] = absent(part.beforeOffset(), partitions.absence(part.partition(), -1));
+            Errors error = partitions.admit(part.partition(), -1, authority);
+            if (partition == null || error != Errors.NONE) {
+                asked.results[i] = error == Errors.NONE ? ofEmpty(part.beforeOffset()) : refused(error);
                 continue;
             }
             asked.tiered.set(i, partition.remote() != null || partitions.isTiered(part.partition()));
@@ -140,15 +142,8 @@ final class Deletions {
         }
     }
 
-    /**
-     * Returns the DeleteRecords result for a partition that has no log here.
-     *
-     * @param absence the error for the client, or NONE if this node leads the partition and it is simply empty
-     */
-    private static DeleteRecords.Result absent(long beforeOffset, Errors absence) {
-        if (absence != Errors.NONE) {
-            return refused(absence);
-        }
+    /** Returns the result for a partition to which nothing was ever written. */
+    private static DeleteRecords.Result ofEmpty(long beforeOffset) {
         return beforeOffset == 0 || beforeOffset == -1
                 ? new DeleteRecords.Result(Errors.NONE, 0)
                 : refused(Errors.OFFSET_OUT_OF_RANGE);
@@ -156,10 +151,6 @@ final class Deletions {
 
     private DeleteRecords.Result delete(
             Pending asked, int part, HostedPartition partition, long beforeOffset, long nowMs) {
-        Errors error = Lookups.check(partition, -1);
-        if (error != Errors.NONE) {
-            return refused(error);
-        }
         long highWatermark = partition.leader().highWatermark();
         long target = beforeOffset == -1 ? highWatermark : beforeOffset;
         if (target < 0 || target > highWatermark) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.partitions;
 
+import io.tailrace.cluster.bus.Authority;
+import io.tailrace.cluster.bus.Authority.Proof;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -125,6 +127,13 @@ final class HostedPartition implements Coverage.Placement {
 
     Coverage coverage() {
         return coverage;
+    }
+
+    /** Returns the proof for this replica's role as a leader or follower, or null. */
+    @Nullable
+    Proof prove(Authority authority) {
+        return authority.prove(
+                key, leader.isLeading() ? leader.leaderEpoch() : follower.leaderEpoch(), leader.isResigning());
     }
 
     ProducedBatches produced() {

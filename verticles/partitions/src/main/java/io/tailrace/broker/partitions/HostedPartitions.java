@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.partitions;
 
+import io.tailrace.cluster.bus.Authority;
+import io.tailrace.cluster.bus.Authority.Proof;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.machine.MachineRunner;
@@ -190,12 +192,12 @@ final class HostedPartitions {
         return roles.absence(id(key), leaderEpoch);
     }
 
-    /** Returns true if this node leads the partition as far as it knows, and has not resigned. */
+    /** Returns true if this node leads the partition as far as it knows. */
     boolean leads(PartitionKey key) {
         HostedPartition hosted = byKey.get(key);
         return hosted == null
                 ? absence(key, -1) == Errors.NONE
-                : hosted.leader().isLeading() && !hosted.leader().isResigning();
+                : hosted.leader().isLeading();
     }
 
     /** Returns the {@link Witnesses} of a partition that this node {@link #leads}. */
@@ -220,14 +222,25 @@ final class HostedPartitions {
                 .orElse(-1);
     }
 
-    /** Returns true if the node's metadata has a later leader epoch than this shard has applied. */
-    boolean isOutdated(PartitionKey key) {
-        return metadata.image().version() > roles.image().version() && newestEpoch(key) > leaderEpoch(key);
+    /** Returns the proof that this node leads the partition, or null. */
+    @Nullable
+    Proof prove(PartitionKey key, Authority authority) {
+        if (!leads(key)) {
+            return null;
+        }
+        HostedPartition hosted = byKey.get(key);
+        return hosted == null ? authority.prove(key, leaderEpoch(key), false) : hosted.prove(authority);
     }
 
-    /** Returns the leader epoch in the node's metadata, or -1. */
-    int newestEpoch(PartitionKey key) {
-        return key.in(metadata.image()).map(PartitionImage::leaderEpoch).orElse(-1);
+    /**
+     * Returns NONE if a request may be answered from the leader's state, and otherwise its error. Call this after {@link #find}.
+     *
+     * @param leaderEpoch the epoch that the client expects, or -1
+     */
+    Errors admit(PartitionKey key, int leaderEpoch, Authority authority) {
+        HostedPartition hosted = byKey.get(key);
+        Errors error = hosted == null ? absence(key, leaderEpoch) : Lookups.check(hosted, leaderEpoch);
+        return error == Errors.NONE && prove(key, authority) == null ? Errors.NOT_LEADER_OR_FOLLOWER : error;
     }
 
     /**

@@ -4,6 +4,7 @@ package io.tailrace.broker.partitions;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.machine.RunningClock;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.replication.LeaderEffect;
@@ -19,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.errors.InvalidMetadataException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +55,7 @@ final class LeaderHost {
     private final IsrProposals proposals;
     private final ReplicaWindows windows;
     private final LogMetrics meters;
-    private final ProducerOrder order;
+    private final ProducerOrder order = new ProducerOrder();
     private final Confirmations confirmations;
 
     /** The clock of the leaders' machines. A follower does not lag for the time in which this shard was blocked. */
@@ -73,7 +75,7 @@ final class LeaderHost {
             LogMetrics meters,
             Confirmations confirmations) {
         this.confirmations = confirmations;
-        this.order = new ProducerOrder(confirmations::hasLease);
+
         this.windows = windows;
         this.replies = replies;
         this.deadlines = deadlines;
@@ -152,9 +154,14 @@ final class LeaderHost {
     }
 
     private void updateLease(HostedPartition partition, long nowMs) {
-        boolean isHeld = confirmations.coversUncommitted(partition);
+        Authority authority = confirmations.now();
+        boolean isHeld =
+                authority.coversUncommitted(partition.key(), partition.leader().leaderEpoch());
         if (isHeld != partition.leader().hasLease()) {
             apply(partition, new LeaderEvent.LeaseChanged<>(isHeld), nowMs);
+        }
+        if (authority.lacksController() != partition.leader().lacksController()) {
+            apply(partition, new LeaderEvent.ControllerChanged<>(authority.lacksController()), nowMs);
         }
     }
 
@@ -237,6 +244,7 @@ final class LeaderHost {
                     partition.countProduced(appended.endOffset() - appended.baseOffset(), bytes);
                     offerToFollowers(ticket, part, appended);
                 }
+                ticket.isStored = true;
                 ticket.staged(appended.baseOffset(), appended.logAppendTimeMs(), partition.startOffset());
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), appended.endOffset()), nowMs);
             }
@@ -296,10 +304,26 @@ final class LeaderHost {
         private final int part;
         private final HostedPartition partition;
 
+        /** True if this request has added its batches to the log, so they are no duplicates. */
+        private boolean isStored;
+
         private Ticket(PendingAppend append, int part, HostedPartition partition) {
             this.append = append;
             this.part = part;
             this.partition = partition;
+        }
+
+        /** Returns true if the result rests on the state of a leader that may have been replaced. */
+        private boolean needsProof() {
+            Errors error = append.results[part].error();
+            if (error == Errors.NONE) {
+                // The machine acknowledges stored batches only after their commit, or while the lease covers them.
+                return !isStored || append.request.acks() == 0;
+            }
+            // The node's own writers send their clients away after this error, and must know that nothing was written.
+            boolean isTranslated =
+                    error == Errors.NOT_ENOUGH_REPLICAS && append.request.origin() != Append.Origin.CLIENT;
+            return !isTranslated && !(error.exception() instanceof InvalidMetadataException);
         }
 
         /** Stores the result that the producer gets for this partition if the leader later acknowledges the batches. */
@@ -373,12 +397,15 @@ final class LeaderHost {
         /** Asks the witnesses if the lease is lost, and acknowledges acks=1 if it has returned. */
         private void checkLease(long nowMs) {
             List<Ticket> all = Arrays.stream(tickets).filter(Objects::nonNull).toList();
-            if (confirmations.mustAwait()) {
+            Authority authority = confirmations.now();
+            if (authority.lacksController()) {
                 confirmations.await(
-                        all.stream().map(it -> it.partition.key()).toList(), () -> all.forEach(this::abandonIfInVain));
+                        all.stream().map(it -> it.partition.key()).toList(),
+                        confirmed -> all.forEach(it -> abandonIfInVain(it, confirmed)));
             } else {
                 for (Ticket ticket : all) {
-                    boolean isHeld = confirmations.coversUncommitted(ticket.partition);
+                    boolean isHeld = authority.coversUncommitted(
+                            ticket.partition.key(), ticket.partition.leader().leaderEpoch());
                     step(ticket.partition, new LeaderEvent.LeaseChanged<>(isHeld), nowMs);
                 }
             }
@@ -388,9 +415,10 @@ final class LeaderHost {
         }
 
         /** A stored append keeps waiting while this leader can still commit it, because its retry would be stored again. */
-        private void abandonIfInVain(Ticket ticket) {
-            if (!confirmations.isAssured(ticket.partition.key())
-                    || !ticket.partition.leader().canCommit()) {
+        private void abandonIfInVain(Ticket ticket, Authority authority) {
+            if (authority.lacksController()
+                    && (ticket.partition.prove(authority) == null
+                            || !ticket.partition.leader().canCommit())) {
                 step(ticket.partition, new LeaderEvent.Abandoned<>(ticket), SteadyClock.nowMs());
             }
         }
@@ -405,7 +433,34 @@ final class LeaderHost {
             reply();
         }
 
+        /** Passes the results through the gate. No append gets its reply in another way. */
         void reply() {
+            List<Ticket> unproven = new ArrayList<>(0);
+            for (Ticket ticket : tickets) {
+                if (ticket != null && ticket.needsProof()) {
+                    unproven.add(ticket);
+                }
+            }
+            if (unproven.isEmpty()) {
+                release(replies);
+                return;
+            }
+            Authority authority = confirmations.now();
+            if (authority.needsWitnesses()) {
+                confirmations.await(
+                        unproven.stream().map(it -> it.partition.key()).toList(),
+                        confirmed -> reply(unproven, confirmed));
+            } else {
+                reply(unproven, authority);
+            }
+        }
+
+        private void reply(List<Ticket> unproven, Authority authority) {
+            for (Ticket ticket : unproven) {
+                if (!ticket.partition.leader().isLeading() || ticket.partition.prove(authority) == null) {
+                    results[ticket.part] = Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER);
+                }
+            }
             release(replies);
         }
 

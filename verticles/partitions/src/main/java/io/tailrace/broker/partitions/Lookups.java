@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.partitions;
 
+import io.tailrace.cluster.bus.Authority;
+import io.tailrace.cluster.bus.Authority.Proof;
 import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.DescribeProducers;
 import io.tailrace.cluster.bus.FindEpochEnds;
 import io.tailrace.cluster.bus.FindWrittenEnd;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.log.LogDirectories;
@@ -23,7 +25,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
@@ -35,26 +36,22 @@ final class Lookups {
 
     private final HostedPartitions partitions;
     private final LogDirectories directories;
-    private final Lease lease;
-    private final Predicate<PartitionKey> isAssured;
 
-    /** @param isAssured see {@link Confirmations#isAssured} */
-    Lookups(HostedPartitions partitions, LogDirectories directories, Lease lease, Predicate<PartitionKey> isAssured) {
-        this.isAssured = isAssured;
-        this.lease = lease;
+    Lookups(HostedPartitions partitions, LogDirectories directories) {
         this.partitions = partitions;
         this.directories = directories;
     }
 
-    /** Returns true if the lease has expired, and is about to be renewed or lost. */
-    boolean awaitsLease() {
-        return !lease.isHeld() && !lease.isLost();
+    Optional<Proof> confirm(LeaderClaim claim, Authority authority) {
+        return partitions.leaderEpoch(claim.partition()) == claim.leaderEpoch()
+                ? Optional.ofNullable(partitions.prove(claim.partition(), authority))
+                : Optional.empty();
     }
 
-    ListOffsets.Reply listOffsets(ListOffsets request, long nowMs) {
+    ListOffsets.Reply listOffsets(ListOffsets request, Authority authority, long nowMs) {
         List<ListOffsets.Result> results = new ArrayList<>(request.parts().size());
         for (ListOffsets.Part part : request.parts()) {
-            results.add(offset(part, request.isolation(), results.size(), nowMs));
+            results.add(offset(part, request.isolation(), authority, results.size(), nowMs));
         }
         return new ListOffsets.Reply(results);
     }
@@ -64,9 +61,16 @@ final class Lookups {
      *
      * @param place the index of the partition in the request
      */
-    ListOffsets.Result offset(ListOffsets.Part part, Isolation isolation, int place, long nowMs) {
+    ListOffsets.Result offset(ListOffsets.Part part, Isolation isolation, Authority authority, int place, long nowMs) {
         partitions.shardLog().makeRoom(place);
         HostedPartition partition = partitions.find(part.partition(), nowMs);
+        // The start leads only to committed records, and the log end describes only this replica.
+        if (isolation != Isolation.LOG_END && !isEarliest(part.timestamp())) {
+            Errors refusal = partitions.admit(part.partition(), part.leaderEpoch(), authority);
+            if (refusal != Errors.NONE) {
+                return ListOffsets.Result.refused(refusal);
+            }
+        }
         if (partition == null) {
             return absent(part, partitions.absence(part.partition(), part.leaderEpoch()));
         }
@@ -87,9 +91,6 @@ final class Lookups {
         long timestamp = part.timestamp();
         if (absence != Errors.NONE) {
             return ListOffsets.Result.refused(absence);
-        }
-        if (!isEarliest(timestamp) && !isAssured.test(part.partition())) {
-            return ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE); // a successor may have records
         }
         return isEarliest(timestamp) || timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
                 ? new ListOffsets.Result(Errors.NONE, -1, 0, partitions.leaderEpoch(part.partition()))
@@ -128,11 +129,11 @@ final class Lookups {
                     case READ_COMMITTED -> log.lastStableOffset(highWatermark);
                 };
         int epoch = partition.leader().leaderEpoch();
-        boolean knowsEnd = partition.coverage().knowsEnd(isAssured.test(partition.key()));
-        if (isolation != Isolation.LOG_END && !isEarliest(timestamp) && !knowsEnd) {
-            // A new leader's high watermark may still be too low (KIP-207), and so may that of a replaced leader.
-            return ListOffsets.Result.refused(
-                    partition.leader().isResigning() ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.OFFSET_NOT_AVAILABLE);
+        if (isolation != Isolation.LOG_END
+                && !isEarliest(timestamp)
+                && !partition.leader().knowsHighWatermark()) {
+            // A new leader's high watermark may still be too low (KIP-207).
+            return ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
             return new ListOffsets.Result(Errors.NONE, -1, end, epoch);
@@ -174,16 +175,17 @@ final class Lookups {
         return new ListOffsets.Result(Errors.NONE, record.timestampMs(), record.offset(), record.leaderEpoch());
     }
 
-    FindEpochEnds.Reply epochEnd(FindEpochEnds request, long nowMs) {
+    FindEpochEnds.Reply epochEnd(FindEpochEnds request, Authority authority, long nowMs) {
         List<FindEpochEnds.Result> results = new ArrayList<>(request.parts().size());
         for (FindEpochEnds.Part part : request.parts()) {
             partitions.shardLog().makeRoom(results.size());
             HostedPartition partition = partitions.find(part.partition(), nowMs);
+            Errors error = partitions.admit(part.partition(), part.currentLeaderEpoch(), authority);
             if (partition == null) {
-                results.add(absent(part, partitions.absence(part.partition(), part.currentLeaderEpoch())));
+                results.add(absent(part, error));
                 continue;
             }
-            Errors error = check(partition, part.currentLeaderEpoch());
+
             results.add(
                     error == Errors.NONE
                             ? online(
@@ -251,12 +253,12 @@ final class Lookups {
         return new BeginVerification.Start(Errors.NONE, guard);
     }
 
-    DescribeProducers.Reply describeProducers(DescribeProducers request, long nowMs) {
+    DescribeProducers.Reply describeProducers(DescribeProducers request, Authority authority, long nowMs) {
         List<DescribeProducers.Result> results =
                 new ArrayList<>(request.partitions().size());
         for (PartitionKey key : request.partitions()) {
             HostedPartition partition = partitions.find(key, nowMs);
-            Errors error = partition == null ? partitions.absence(key, -1) : check(partition, -1);
+            Errors error = partitions.admit(key, -1, authority);
             results.add(
                     partition == null || error != Errors.NONE
                             ? new DescribeProducers.Result(error, List.of())

@@ -2,6 +2,7 @@
 package io.tailrace.broker.partitions;
 
 import io.tailrace.broker.bus.Call;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.ListOffsets;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -14,7 +15,7 @@ import org.apache.kafka.common.protocol.Errors;
  * OFFSET_NOT_AVAILABLE. Some clients, such as Sarama, pass that error on to the application.
  *
  * <p>Requests wait only for a short time after this shard has become the leader of a partition. So a partition whose
- * followers are down does not delay every request. They also wait while the node's lease is being renewed.
+ * followers are down does not delay every request.
  */
 final class OffsetLookups {
 
@@ -30,12 +31,14 @@ final class OffsetLookups {
     private final class Pending extends DeadlineWheel.Deadline {
         private final Call<?> call;
         private final ListOffsets request;
+        private final Authority authority;
         private final List<ListOffsets.Result> results;
         private final long endMs;
 
-        Pending(Call<?> call, ListOffsets request, ListOffsets.Reply first, long endMs) {
+        Pending(Call<?> call, ListOffsets request, Authority authority, ListOffsets.Reply first, long endMs) {
             this.call = call;
             this.request = request;
+            this.authority = authority;
             this.results = new ArrayList<>(first.results());
             this.endMs = endMs;
         }
@@ -44,7 +47,7 @@ final class OffsetLookups {
         void expire(long nowMs) {
             for (int i = 0; i < results.size(); i++) {
                 if (isEarly(results.get(i))) {
-                    results.set(i, lookups.offset(request.parts().get(i), request.isolation(), i, nowMs));
+                    results.set(i, lookups.offset(request.parts().get(i), request.isolation(), authority, i, nowMs));
                 }
             }
             if (mayWait(results, endMs, nowMs)) {
@@ -73,11 +76,11 @@ final class OffsetLookups {
         this.lookups = lookups;
     }
 
-    void onListOffsets(Call<?> call, ListOffsets request, long nowMs) {
-        ListOffsets.Reply reply = lookups.listOffsets(request, nowMs);
+    void onListOffsets(Call<?> call, ListOffsets request, Authority authority, long nowMs) {
+        ListOffsets.Reply reply = lookups.listOffsets(request, authority, nowMs);
         long endMs = Math.min(nowMs, partitions.lastElectionMs()) + AFTER_ELECTION_MS;
         if (mayWait(reply.results(), endMs, nowMs)) {
-            Pending waiting = new Pending(call, request, reply, endMs);
+            Pending waiting = new Pending(call, request, authority, reply, endMs);
             pending.add(waiting);
             deadlines.add(waiting, nowMs + RETRY_MS);
         } else {
@@ -85,8 +88,8 @@ final class OffsetLookups {
         }
     }
 
-    private boolean mayWait(List<ListOffsets.Result> results, long endMs, long nowMs) {
-        return (nowMs < endMs || lookups.awaitsLease()) && results.stream().anyMatch(OffsetLookups::isEarly);
+    private static boolean mayWait(List<ListOffsets.Result> results, long endMs, long nowMs) {
+        return nowMs < endMs && results.stream().anyMatch(OffsetLookups::isEarly);
     }
 
     private static boolean isEarly(ListOffsets.Result result) {

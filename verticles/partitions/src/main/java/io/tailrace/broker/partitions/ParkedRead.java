@@ -2,6 +2,7 @@
 package io.tailrace.broker.partitions;
 
 import io.tailrace.broker.bus.Call;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.replication.FollowerSession;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,7 @@ final class ParkedRead extends DeadlineWheel.Deadline {
     private final ParkedReads host;
     private final Call<?> call;
     private final Read request;
+    private final Authority authority;
     private final @Nullable HostedPartition[] partitions;
 
     /** The fetch session of the reading follower. Null for other readers. */
@@ -36,6 +38,7 @@ final class ParkedRead extends DeadlineWheel.Deadline {
             ParkedReads host,
             Call<?> call,
             Read request,
+            Authority authority,
             @Nullable HostedPartition[] partitions,
             HostedPartitions shard,
             @Nullable FollowerSession<ParkedReads.ParkedPosition> session) {
@@ -44,6 +47,7 @@ final class ParkedRead extends DeadlineWheel.Deadline {
         this.shard = shard;
         this.call = call;
         this.request = request;
+        this.authority = authority;
         this.partitions = partitions;
         this.places = new int[partitions.length];
         this.lists = new WaitList[partitions.length];
@@ -61,6 +65,10 @@ final class ParkedRead extends DeadlineWheel.Deadline {
 
     Call<?> call() {
         return call;
+    }
+
+    Authority authority() {
+        return authority;
     }
 
     Read request() {
@@ -95,6 +103,6 @@ final class ParkedRead extends DeadlineWheel.Deadline {
 
     @Override
     void expire(long nowMs) {
-        host.expire(this, nowMs);
+        host.complete(this);
     }
 }

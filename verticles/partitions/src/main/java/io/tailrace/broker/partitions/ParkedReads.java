@@ -3,10 +3,12 @@ package io.tailrace.broker.partitions;
 
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.bus.ReleaseRead;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.replication.FetchNumber;
 import io.tailrace.cluster.replication.FetchPosition;
 import io.tailrace.cluster.replication.FollowerSession;
@@ -24,11 +26,10 @@ import org.jspecify.annotations.Nullable;
 /** Holds the long polls of a shard: fetches that wait for enough bytes or for their deadline. */
 final class ParkedReads {
 
-    private static final long LEASE_RETRY_MS = 20;
-
     private final Replies replies;
     private final DeadlineWheel deadlines;
     private final ReadPipeline pipeline;
+    private final MetadataView metadata;
     private final boolean followersServe;
 
     /**
@@ -53,10 +54,16 @@ final class ParkedReads {
     private final Set<ParkedRead> due = new LinkedHashSet<>();
 
     /** @param followersServe true if consumers read from followers, which then need each new high watermark at once */
-    ParkedReads(Replies replies, DeadlineWheel deadlines, ReadPipeline pipeline, boolean followersServe) {
+    ParkedReads(
+            Replies replies,
+            DeadlineWheel deadlines,
+            ReadPipeline pipeline,
+            MetadataView metadata,
+            boolean followersServe) {
         this.replies = replies;
         this.deadlines = deadlines;
         this.pipeline = pipeline;
+        this.metadata = metadata;
         this.followersServe = followersServe;
     }
 
@@ -103,8 +110,13 @@ final class ParkedReads {
     }
 
     /** Answers a read that does not wait for more records. */
-    void answerNow(Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
-        pipeline.answer(call, request, hosted, verdicts);
+    void answerNow(
+            Call<?> call,
+            Read request,
+            Authority authority,
+            @Nullable HostedPartition[] hosted,
+            ReadVerdict[] verdicts) {
+        pipeline.answer(call, request, authority, hosted, verdicts);
     }
 
     void park(ParkedRead parked, long deadlineMs) {
@@ -116,23 +128,15 @@ final class ParkedReads {
         deadlines.add(parked, deadlineMs);
     }
 
-    /** Answers a read whose deadline has passed, unless it must wait for the lease. */
-    void expire(ParkedRead parked, long nowMs) {
-        if (pipeline.awaitsLease(parked.request())) {
-            deadlines.add(parked, nowMs + LEASE_RETRY_MS);
-        } else {
-            complete(parked);
-        }
-    }
-
     /** Answers a parked read with the available records. */
     void complete(ParkedRead parked) {
         parked.unpark();
         byGate.remove(parked.request().gate());
         deadlines.cancel(parked);
+        Authority authority = parked.authority().updated(metadata.standing());
         FollowerSession<ParkedPosition> session = parked.session();
         if (session == null) {
-            pipeline.answer(parked.call(), parked.request(), parked.partitions(), parked.shard());
+            pipeline.answer(parked.call(), parked.request(), authority, parked.partitions(), parked.shard());
             return;
         }
         bySession.remove(session);
@@ -144,7 +148,7 @@ final class ParkedReads {
             parts.add(position.part());
         }
         @Nullable HostedPartition[] all = partitions.toArray(new HostedPartition[0]);
-        pipeline.answer(parked.call(), parked.request().of(parts), all, parked.shard());
+        pipeline.answer(parked.call(), parked.request().of(parts), authority, all, parked.shard());
     }
 
     void onRelease(Call<?> call, ReleaseRead release) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.partitions;
 
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.replication.Coverage;
 import io.tailrace.cluster.replication.ReplicaWindows;
@@ -19,7 +19,7 @@ import io.tailrace.protocol.time.SteadyClock;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,56 +37,70 @@ final class PartitionReader {
     /** Clients retry KAFKA_STORAGE_ERROR in silence. They pass this error to the application, with the offset. */
     private static final ReadVerdict LOST = new ReadVerdict.Refused(Errors.CORRUPT_MESSAGE);
 
-    private final Lease lease;
-    private final Predicate<PartitionKey> isAssured;
+    private static final ReadVerdict UNPROVEN = new ReadVerdict.Refused(Errors.NOT_LEADER_OR_FOLLOWER);
+
+    private final ToIntFunction<PartitionKey> appliedEpochs;
     private final boolean followersServe;
     private final ShardLog shardLog;
     private final ReplicaWindows windows;
     private final SmallReads smallReads = new SmallReads();
 
     /**
-     * @param isAssured see {@link Confirmations#isAssured}
+     * @param appliedEpochs returns the leader epoch of a partition that has no log
      * @param followersServe true if consumers read from followers, so that the leader must track the high watermark
      *     that it has sent to each follower
      */
     PartitionReader(
             ShardLog shardLog,
-            Lease lease,
-            Predicate<PartitionKey> isAssured,
+            ToIntFunction<PartitionKey> appliedEpochs,
             boolean followersServe,
             ReplicaWindows windows) {
         this.windows = windows;
         this.shardLog = shardLog;
-        this.lease = lease;
-        this.isAssured = isAssured;
+        this.appliedEpochs = appliedEpochs;
         this.followersServe = followersServe;
     }
 
-    ReadVerdict validate(HostedPartition partition, Read.Part part, Read request) {
+    ReadVerdict validate(HostedPartition partition, Read.Part part, Read request, Authority authority) {
         try {
             ReadVerdict verdict = validateOnline(partition, part, request);
+            if (request.follower() == null
+                    && needsProof(partition, part, verdict)
+                    && partition.prove(authority) == null) {
+                return UNPROVEN;
+            }
             boolean waits = verdict instanceof ReadVerdict.Refused refused
                     && refused.error() == Errors.OFFSET_OUT_OF_RANGE
                     && request.follower() != null
                     && partition.coverage().delaysRestartOf(request.follower().nodeId());
-            return waits ? OFFLINE : redirect(partition, part, request, verdict);
+            return waits ? OFFLINE : redirect(partition, part, request, authority, verdict);
         } catch (StorageException offline) {
             return OFFLINE;
         }
     }
 
     /**
+     * Returns true if a leader rejects a position that its successor may serve. The consumer would reset its position, and
+     * perhaps commit that.
+     */
+    private static boolean needsProof(HostedPartition partition, Read.Part part, ReadVerdict verdict) {
+        return !(verdict instanceof ReadVerdict.Served)
+                && partition.leader().check(part.leaderEpoch()) == Errors.NONE
+                && part.fetchOffset() >= partition.startOffset();
+    }
+
+    /**
      * Sends a consumer to its preferred replica if that can serve it. A follower sends it back instead of rejecting its
      * position, because only the leader can tell that an offset is gone.
      */
-    private ReadVerdict redirect(HostedPartition partition, Read.Part part, Read request, ReadVerdict verdict) {
+    private ReadVerdict redirect(
+            HostedPartition partition, Read.Part part, Read request, Authority authority, ReadVerdict verdict) {
         if (verdict instanceof ReadVerdict.Served) {
             int replica = part.preferredReplica();
             if (replica < 0) {
                 return verdict;
             }
-            // A renewed lease does not cover a partition that has got another leader meanwhile.
-            boolean hasLease = lease.isHeld() && isAssured.test(partition.key());
+            boolean hasLease = Authority.allowsRedirect(partition.prove(authority));
             return partition.coverage().mayRedirect(replica, part.fetchOffset(), hasLease)
                     ? new ReadVerdict.Redirected(replica)
                     : verdict;
@@ -154,18 +168,7 @@ final class PartitionReader {
         // before the records were replicated.
         return part.fetchOffset() <= log.logEndOffset() || follows
                 ? ReadVerdict.Served.FROM_THE_LOG
-                : beyondTheEnd(request.follower() != null
-                        || (isAssured.test(partition.key())
-                                && !partition.leader().isResigning()));
-    }
-
-    /**
-     * Returns the error for a fetch beyond the log end. OFFSET_OUT_OF_RANGE makes a consumer reset its position, and
-     * perhaps commit that. So a consumer gets it only if this node cannot have been replaced. Otherwise a newer
-     * leader may have that offset, and the consumer gets NOT_LEADER_OR_FOLLOWER.
-     */
-    private static ReadVerdict beyondTheEnd(boolean isCertain) {
-        return new ReadVerdict.Refused(isCertain ? Errors.OFFSET_OUT_OF_RANGE : Errors.NOT_LEADER_OR_FOLLOWER);
+                : new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
     }
 
     /**
@@ -173,16 +176,21 @@ final class PartitionReader {
      *
      * @param absence the error for the client, or NONE if this node leads the partition and it is simply empty
      */
-    ReadVerdict validateAbsent(Read.Part part, Errors absence) {
+    ReadVerdict validateAbsent(Read.Part part, Authority authority, Errors absence) {
         if (absence != Errors.NONE) {
             return new ReadVerdict.Refused(absence);
         }
         if (part.fetchOffset() < 0) {
             return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
         }
-        return part.fetchOffset() == 0
-                ? ReadVerdict.Served.WITHOUT_A_LOG
-                : beyondTheEnd(isAssured.test(part.partition()));
+        if (part.fetchOffset() == 0) {
+            return ReadVerdict.Served.WITHOUT_A_LOG;
+        }
+        return isProvenEmpty(part, authority) ? new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE) : UNPROVEN;
+    }
+
+    private boolean isProvenEmpty(Read.Part part, Authority authority) {
+        return authority.prove(part.partition(), appliedEpochs.applyAsInt(part.partition()), false) != null;
     }
 
     /** Estimates the bytes that the reader can get from the partition, up to its limit. */
@@ -206,22 +214,18 @@ final class PartitionReader {
     }
 
     /** Checks the partitions of a read again after it has waited. Adds those to {@code hosted} that have got a log meanwhile. */
-    ReadVerdict[] validate(Read request, @Nullable HostedPartition[] hosted, HostedPartitions partitions) {
+    ReadVerdict[] validate(
+            Read request, Authority authority, @Nullable HostedPartition[] hosted, HostedPartitions partitions) {
         ReadVerdict[] verdicts = new ReadVerdict[hosted.length];
         for (int i = 0; i < hosted.length; i++) {
             Read.Part part = request.parts().get(i);
             HostedPartition partition = hosted[i] != null ? hosted[i] : partitions.hosted(part.partition());
             hosted[i] = partition;
             verdicts[i] = partition == null
-                    ? validateAbsent(part, partitions.absence(part.partition(), part.leaderEpoch()))
-                    : validate(partition, part, request);
+                    ? validateAbsent(part, authority, partitions.absence(part.partition(), part.leaderEpoch()))
+                    : validate(partition, part, request, authority);
         }
         return verdicts;
-    }
-
-    /** Returns true if a read without records should go on waiting, because the lease is about to be renewed or lost. */
-    boolean awaitsLease(Read request) {
-        return request.isolation() != Isolation.LOG_END && !lease.isHeld() && !lease.isLost();
     }
 
     /** Unloads idle logs if too many are in memory. */
@@ -238,6 +242,7 @@ final class PartitionReader {
      */
     Read.Reply read(
             Read request,
+            Authority authority,
             @Nullable HostedPartition[] hosted,
             ReadVerdict[] verdicts,
             BitSet postponed,
@@ -252,23 +257,23 @@ final class PartitionReader {
                     isRemote && downloads.hasFailed(i) ? (downloads.isLost(i) ? LOST : OFFLINE) : verdicts[i];
             boolean isPostponed = postponed.get(i) || (isRemote && remote == null);
             results[i] = partition == null
-                    ? withoutLog(request, request.parts().get(i), verdict)
-                    : read(partition, request.parts().get(i), request, verdict, isPostponed, remote);
+                    ? withoutLog(request, authority, request.parts().get(i), verdict)
+                    : read(partition, request.parts().get(i), request, authority, verdict, isPostponed, remote);
         }
         return new Read.Reply(Arrays.asList(results), request.isInSession() ? request.parts() : List.of());
     }
 
-    private Read.Result withoutLog(Read request, Read.Part part, ReadVerdict verdict) {
+    private Read.Result withoutLog(Read request, Authority authority, Read.Part part, ReadVerdict verdict) {
         if (verdict instanceof ReadVerdict.Refused refused) {
             return Read.Result.refused(refused.error());
         }
-        return request.isolation() == Isolation.LOG_END || isAssured.test(part.partition())
+        return request.isolation() == Isolation.LOG_END || isProvenEmpty(part, authority)
                 ? Read.Result.nothing(0, 0, 0, request.isolation() == Isolation.READ_COMMITTED)
-                : withoutLease(request);
+                : withoutProof(request);
     }
 
     /** A Kafka consumer looks for another leader. The node's own readers follow the metadata, and only have to retry. */
-    private static Read.Result withoutLease(Read request) {
+    private static Read.Result withoutProof(Read request) {
         return Read.Result.refused(
                 request.isKafkaConsumer() ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.OFFSET_NOT_AVAILABLE);
     }
@@ -283,7 +288,8 @@ final class PartitionReader {
      * Makes sure that a successful result does not say that nothing newer exists, unless this replica knows that. The read
      * has already waited, so a client that retries does not spin.
      */
-    private Read.Result vouched(HostedPartition partition, Read.Part part, Read request, Read.Result result) {
+    private Read.Result vouched(
+            HostedPartition partition, Read.Part part, Read request, Authority authority, Read.Result result) {
         Coverage coverage = partition.coverage();
         if (request.isolation() == Isolation.LOG_END) {
             if (request.follower() == null
@@ -297,12 +303,12 @@ final class PartitionReader {
             return coverage.hasAllDeletionsFrom(part.fetchOffset()) ? result.withAllDeletions() : result;
         }
         boolean isLeading = partition.leader().isLeading();
-        boolean hasLease = isAssured.test(partition.key());
+        boolean isProven = partition.prove(authority) != null;
         // The node's own readers ask the leader about the end anyway.
-        if (result.error() != Errors.NONE || coverage.knowsEnd(hasLease) || !(isLeading || request.isKafkaConsumer())) {
+        if (result.error() != Errors.NONE || coverage.knowsEnd(isProven) || !(isLeading || request.isKafkaConsumer())) {
             return result;
         }
-        boolean hasAll = coverage.hasAllAcknowledged(hasLease);
+        boolean hasAll = coverage.hasAllAcknowledged(isProven);
         boolean awaitsTransaction = hasAll && !isLeading && result.lastStableOffset() < result.highWatermark();
         boolean isCommitted = request.isolation() == Isolation.READ_COMMITTED;
         long visibleEnd = isCommitted ? result.lastStableOffset() : result.highWatermark();
@@ -310,7 +316,7 @@ final class PartitionReader {
             if (hasAll) {
                 return Read.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
             }
-            return isLeading ? withoutLease(request) : backToLeader(partition);
+            return isLeading ? withoutProof(request) : backToLeader(partition);
         }
         if (!request.isKafkaConsumer()) {
             // Without records, these readers skip to the end that they get, because compaction has left a gap.
@@ -326,6 +332,7 @@ final class PartitionReader {
             HostedPartition partition,
             Read.Part part,
             Read request,
+            Authority authority,
             ReadVerdict verdict,
             boolean isPostponed,
             @Nullable RemoteBatches remote) {
@@ -345,6 +352,7 @@ final class PartitionReader {
                             partition,
                             part,
                             request,
+                            authority,
                             isPostponed ? partition.atEnd(request) : records(partition, part, request, remote));
             };
         } catch (StorageException offline) {

@@ -7,7 +7,6 @@ import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.RefusedBatches;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.util.List;
-import java.util.function.Predicate;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -33,12 +32,6 @@ final class ProducerOrder {
 
     private final RefusedBatches<PartitionKey> refused = new RefusedBatches<>();
     private final RecordBatchView view = new RecordBatchView();
-    private final Predicate<PartitionKey> hasLease;
-
-    /** @param hasLease see {@link Confirmations#hasLease} */
-    ProducerOrder(Predicate<PartitionKey> hasLease) {
-        this.hasLease = hasLease;
-    }
 
     /**
      * Returns an error if this batch of an idempotent producer must not be appended, because the producer's first batch
@@ -77,8 +70,7 @@ final class ProducerOrder {
         // CORRUPT_MESSAGE is not passed on although Kafka declares it retriable, because only the Java client retries
         // it.
         if (!(earlier.exception() instanceof RetriableException) || earlier == Errors.CORRUPT_MESSAGE) {
-            // A replaced leader lacks the producer's latest batches, and the producer would resend them in a new epoch.
-            return hasLease.test(part.partition()) ? result : Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER);
+            return result;
         }
         String message = "an earlier batch of producer " + view.producerId() + " was rejected with this error";
         return new Append.Result(earlier, -1, -1, result.logStartOffset(), List.of(), message);

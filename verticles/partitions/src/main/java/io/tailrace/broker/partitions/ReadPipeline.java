@@ -3,6 +3,7 @@ package io.tailrace.broker.partitions;
 
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -100,13 +101,13 @@ final class ReadPipeline {
         this.shard = shard;
     }
 
-    /** See {@link PartitionReader#awaitsLease}. */
-    boolean awaitsLease(Read request) {
-        return reader.awaitsLease(request);
-    }
-
-    void answer(Call<?> call, Read request, @Nullable HostedPartition[] hosted, HostedPartitions partitions) {
-        answer(call, request, hosted, reader.validate(request, hosted, partitions));
+    void answer(
+            Call<?> call,
+            Read request,
+            Authority authority,
+            @Nullable HostedPartition[] hosted,
+            HostedPartitions partitions) {
+        answer(call, request, authority, hosted, reader.validate(request, authority, hosted, partitions));
     }
 
     /**
@@ -114,12 +115,17 @@ final class ReadPipeline {
      *
      * @param hosted the partition of each entry of the request; null for one that has no log here
      */
-    void answer(Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
+    void answer(
+            Call<?> call,
+            Read request,
+            Authority authority,
+            @Nullable HostedPartition[] hosted,
+            ReadVerdict[] verdicts) {
         Plan plan = plan(request, hosted, verdicts, true);
         if (plan.pages.isEmpty()) {
-            download(call, request, hosted, verdicts, plan);
+            download(call, request, authority, hosted, verdicts, plan);
         } else {
-            load(call, request, hosted, verdicts, plan);
+            load(call, request, authority, hosted, verdicts, plan);
         }
     }
 
@@ -171,20 +177,30 @@ final class ReadPipeline {
     }
 
     private void load(
-            Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, Plan plan) {
+            Call<?> call,
+            Read request,
+            Authority authority,
+            @Nullable HostedPartition[] hosted,
+            ReadVerdict[] verdicts,
+            Plan plan) {
         afterLoading(call, plan.pages, () -> {
-            validateAgain(request, hosted, verdicts);
+            validateAgain(request, authority, hosted, verdicts);
             Plan next = plan.hasUnloadedLogs ? plan(request, hosted, verdicts, false) : plan;
             if (next == plan || next.pages.isEmpty()) {
-                download(call, request, hosted, verdicts, next);
+                download(call, request, authority, hosted, verdicts, next);
             } else {
-                load(call, request, hosted, verdicts, next); // at most once, because this plan defers no log
+                load(call, request, authority, hosted, verdicts, next); // at most once, because this plan defers no log
             }
         });
     }
 
     private void download(
-            Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, Plan plan) {
+            Call<?> call,
+            Read request,
+            Authority authority,
+            @Nullable HostedPartition[] hosted,
+            ReadVerdict[] verdicts,
+            Plan plan) {
         BitSet parts = new BitSet(0);
         for (int i = 0; i < hosted.length; i++) {
             if (verdicts[i] == ReadVerdict.Served.FROM_THE_STORE
@@ -194,14 +210,14 @@ final class ReadPipeline {
             }
         }
         if (parts.isEmpty()) {
-            reply(call, request, hosted, verdicts, plan, RemoteReads.Downloads.NONE);
+            reply(call, request, authority, hosted, verdicts, plan, RemoteReads.Downloads.NONE);
             return;
         }
         Future<RemoteReads.Downloads> downloads = remote.download(request, hosted, parts);
         resumeAfter(downloads, call, () -> {
             try {
-                validateAgain(request, hosted, verdicts);
-                reply(call, request, hosted, verdicts, plan, downloads.result());
+                validateAgain(request, authority, hosted, verdicts);
+                reply(call, request, authority, hosted, verdicts, plan, downloads.result());
             } finally {
                 downloads.result().release();
             }
@@ -211,11 +227,12 @@ final class ReadPipeline {
     private void reply(
             Call<?> call,
             Read request,
+            Authority authority,
             @Nullable HostedPartition[] hosted,
             ReadVerdict[] verdicts,
             Plan plan,
             RemoteReads.Downloads downloads) {
-        replies.reply(call, reader.read(request, hosted, verdicts, plan.postponed, downloads));
+        replies.reply(call, reader.read(request, authority, hosted, verdicts, plan.postponed, downloads));
     }
 
     /**
@@ -303,14 +320,15 @@ final class ReadPipeline {
         }));
     }
 
-    private void validateAgain(Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
+    private void validateAgain(
+            Read request, Authority authority, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
         for (int i = 0; i < hosted.length; i++) {
             HostedPartition before = hosted[i];
             if (before != null && verdicts[i] instanceof ReadVerdict.Served) {
                 Read.Part part = request.parts().get(i);
                 HostedPartition now = Objects.requireNonNullElse(shard.find(part.partition()), before);
                 hosted[i] = now;
-                verdicts[i] = reader.validate(now, part, request);
+                verdicts[i] = reader.validate(now, part, request, authority);
             }
         }
     }

@@ -3,6 +3,7 @@ package io.tailrace.broker.partitions;
 
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.replication.FetchNumber;
 import io.tailrace.cluster.replication.FollowerSession;
@@ -49,11 +50,11 @@ final class Reads {
         this.followersServe = followersServe;
     }
 
-    void onRead(Call<?> call, Read request, HostedPartitions partitions, long nowMs) {
+    void onRead(Call<?> call, Read request, Authority authority, HostedPartitions partitions, long nowMs) {
         Read.Follower follower = request.follower();
         FetchNumber fetch = follower == null ? null : follower.fetch();
         if (follower == null || fetch == null) {
-            onRead(call, request, null, partitions, nowMs);
+            onRead(call, request, authority, null, partitions, nowMs);
             return;
         }
         FollowerSession<ParkedReads.ParkedPosition> session = parked.session(follower, fetch);
@@ -64,12 +65,13 @@ final class Reads {
         }
         List<Read.Part> parts = new ArrayList<>(request.parts());
         session.takeAnswerable().forEach(position -> parts.add(position.part()));
-        onRead(call, request.of(parts), session, partitions, nowMs);
+        onRead(call, request.of(parts), authority, session, partitions, nowMs);
     }
 
     private void onRead(
             Call<?> call,
             Read request,
+            Authority authority,
             @Nullable FollowerSession<ParkedReads.ParkedPosition> session,
             HostedPartitions partitions,
             long nowMs) {
@@ -86,8 +88,8 @@ final class Reads {
             Read.Part part = request.parts().get(i);
             HostedPartition partition = find(partitions, request, part, nowMs);
             ReadVerdict verdict = partition == null
-                    ? reader.validateAbsent(part, partitions.absence(part.partition(), part.leaderEpoch()))
-                    : reader.validate(partition, part, request);
+                    ? reader.validateAbsent(part, authority, partitions.absence(part.partition(), part.leaderEpoch()))
+                    : reader.validate(partition, part, request, authority);
             if (!(verdict instanceof ReadVerdict.Served)) {
                 urgent = true;
             } else if (partition != null) {
@@ -116,12 +118,11 @@ final class Reads {
         if (urgent) {
             request.gate().open();
         }
-        boolean isDue = request.gate().add(availableBytes) || nowMs >= request.deadlineMs();
-        if (isDue && (urgent || availableBytes > 0 || !reader.awaitsLease(request))) {
-            parked.answerNow(call, read, remaining, verdicts);
+        if (request.gate().add(availableBytes) || nowMs >= request.deadlineMs()) {
+            parked.answerNow(call, read, authority, remaining, verdicts);
         } else {
-            ParkedRead waiting = new ParkedRead(parked, call, read, remaining, partitions, session);
-            parked.park(waiting, isDue ? nowMs : request.deadlineMs());
+            ParkedRead waiting = new ParkedRead(parked, call, read, authority, remaining, partitions, session);
+            parked.park(waiting, request.deadlineMs());
         }
     }
 

@@ -10,6 +10,7 @@ import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.CancelAppends;
 import io.tailrace.cluster.bus.CompareLogs;
@@ -134,13 +135,13 @@ final class Shard implements ReadPipeline.Host {
         deadlines = new DeadlineWheel(nowMs);
         ReplicaWindows windows = new ReplicaWindows(settings.nodeId(), settings.replicaLagMaxMs());
         confirmations = new Confirmations(vertx, deps, this::partitions, this::endTurn);
-        PartitionReader reader = new PartitionReader(
-                shardLog, deps.lease(), confirmations::isAssured, settings.followersServe(), windows);
+        PartitionReader reader =
+                new PartitionReader(shardLog, key -> partitions().leaderEpoch(key), settings.followersServe(), windows);
         TouchedPartitions touched = new TouchedPartitions(recent);
         PageLoader loader = new PageLoader(shard, new SyncPriority(deps.meters()));
         RemoteReads remote = new RemoteReads(context, deps.remoteStore());
         pipeline = new ReadPipeline(context, replies, reader, recent, loader, remote, this);
-        parked = new ParkedReads(replies, deadlines, pipeline, settings.followersServe());
+        parked = new ParkedReads(replies, deadlines, pipeline, deps.metadata(), settings.followersServe());
         proposals = new IsrProposals(context, deps.controller(), settings.nodeId());
         leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, deps.meters(), confirmations);
         reads = new Reads(replies, leaders, parked, reader, windows, settings.followersServe());
@@ -154,7 +155,7 @@ final class Shard implements ReadPipeline.Host {
         partitions = new HostedPartitions(shard, settings, deps, shardLog, leaders, followers, parked, comparisons);
         backPressure = new BackPressure(windows, leaders, partitions, deps.meters());
         cleanables = new Cleanables(partitions);
-        lookups = new Lookups(partitions, deps.directories(), deps.lease(), confirmations::isAssured);
+        lookups = new Lookups(partitions, deps.directories());
         offsets = new OffsetLookups(pipeline, deadlines, partitions, lookups);
         deletions = new Deletions(replies, deadlines, leaders, deps.controller());
         commit = new GroupCommit(
@@ -292,17 +293,20 @@ final class Shard implements ReadPipeline.Host {
             return;
         }
         long nowMs = readClocks();
+        int arrived = queue.size();
+        Authority authority = confirmations.now();
         // Apply the newest metadata first: the API handlers that sent these requests may have seen a newer image than
         // this shard.
         partitions.onImage(nowMs);
         boolean isFirst = true;
-        for (int left = queue.size(); left > 0 && (isFirst || !isCrowded()); left--) {
+        for (int left = arrived; left > 0 && (isFirst || !isCrowded()); left--) {
             isFirst = false;
             Call<LogRequest<?>> call = queue.remove();
-            if (dependsOnLease(call.request()) && confirmations.mustAwait()) {
-                confirmations.await(partitionsOf(call.request()), () -> takeOrStop(call, readClocks()));
+            if (authority.needsWitnesses()) {
+                confirmations.await(
+                        partitionsToConfirm(call.request()), confirmed -> takeOrStop(call, confirmed, readClocks()));
             } else {
-                takeOrStop(call, nowMs);
+                takeOrStop(call, authority, nowMs);
             }
         }
         endTurn(nowMs);
@@ -328,26 +332,28 @@ final class Shard implements ReadPipeline.Host {
         }
     }
 
-    private static boolean dependsOnLease(LogRequest<?> request) {
+    /** Returns the partitions whose witnesses a request waits for. An append asks them later, and only if it is not committed. */
+    private static List<PartitionKey> partitionsToConfirm(LogRequest<?> request) {
         return switch (request) {
-            case Read read -> read.follower() == null;
-            case ListOffsets list -> list.isolation() != Isolation.LOG_END;
-            default -> request instanceof ConfirmLeader;
+            case Read it
+            when it.follower() == null ->
+                it.parts().stream().map(Read.Part::partition).toList();
+            case ListOffsets it
+            when it.isolation() != Isolation.LOG_END ->
+                it.parts().stream().map(ListOffsets.Part::partition).toList();
+            case FindEpochEnds it ->
+                it.parts().stream().map(FindEpochEnds.Part::partition).toList();
+            case DeleteRecords it ->
+                it.parts().stream().map(DeleteRecords.Part::partition).toList();
+            case DescribeProducers it -> it.partitions();
+            case ConfirmLeader it -> List.of(it.claim().partition());
+            default -> List.of();
         };
     }
 
-    private static List<PartitionKey> partitionsOf(LogRequest<?> request) {
-        return switch (request) {
-            case Read read -> read.parts().stream().map(Read.Part::partition).toList();
-            case ListOffsets list ->
-                list.parts().stream().map(ListOffsets.Part::partition).toList();
-            default -> List.of(((ConfirmLeader) request).partition());
-        };
-    }
-
-    private void takeOrStop(Call<LogRequest<?>> call, long nowMs) {
+    private void takeOrStop(Call<LogRequest<?>> call, Authority authority, long nowMs) {
         try {
-            take(call, nowMs);
+            take(call, authority, nowMs);
         } catch (RuntimeException | AssertionError bug) {
             LOG.error(
                     "shard={}: cannot go on after {}",
@@ -359,21 +365,21 @@ final class Shard implements ReadPipeline.Host {
         }
     }
 
-    private void take(Call<LogRequest<?>> call, long nowMs) {
+    private void take(Call<LogRequest<?>> call, Authority authority, long nowMs) {
         switch (call.request()) {
             case Append append -> backPressure.onAppend(call, append, nowMs);
             case CancelAppends cancel -> replies.reply(call, backPressure.cancel(cancel.connectionId(), replies));
             case BeginVerification begin -> replies.reply(call, lookups.beginVerification(begin, nowMs));
-            case Read read -> reads.onRead(call, read, partitions, nowMs);
+            case Read read -> reads.onRead(call, read, authority, partitions, nowMs);
             case ReleaseRead release -> parked.onRelease(call, release);
             case ListOffsets list ->
-                pipeline.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, readClocks()));
-            case FindEpochEnds end -> replies.reply(call, lookups.epochEnd(end, nowMs));
+                pipeline.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, authority, readClocks()));
+            case FindEpochEnds end -> replies.reply(call, lookups.epochEnd(end, authority, nowMs));
             case CompareLogs compare -> replies.reply(call, ComparedLogs.compare(compare, partitions));
-            case ConfirmLeader it ->
-                replies.reply(call, partitions.leads(it.partition()) && confirmations.isAssured(it.partition()));
-            case DeleteRecords delete -> deletions.onDelete(call, delete, partitions, nowMs);
-            case DescribeProducers describe -> replies.reply(call, lookups.describeProducers(describe, nowMs));
+            case ConfirmLeader it -> replies.reply(call, lookups.confirm(it.claim(), authority));
+            case DeleteRecords delete -> deletions.onDelete(call, delete, authority, partitions, nowMs);
+            case DescribeProducers describe ->
+                replies.reply(call, lookups.describeProducers(describe, authority, nowMs));
             case FollowerTurn turn -> followers.onTurn(call, turn, partitions, nowMs);
             case DescribePartitions describe -> replies.reply(call, lookups.describePartitions());
             case DescribeSegments describe -> replies.reply(call, TieredLogs.describe(describe, partitions, nowMs));
@@ -410,10 +416,11 @@ final class Shard implements ReadPipeline.Host {
         commit.endTurn(queue.isEmpty() && backPressure.isEmpty() && !followers.isPipelining(), nowMs, this::afterSync);
 
         // 2. Queue all replies that this write or the last sync has made possible.
+        leaders.answerUnacknowledged();
         confirmations.flush();
         deletions.check(); // may raise a log start offset, which the parked fetches of followers must get
         parked.endTurn();
-        leaders.answerUnacknowledged();
+
         followers.answer(partitions, nowMs);
         proposals.flush(leaders, partitions.brokerEpoch(), this::endTurn);
 

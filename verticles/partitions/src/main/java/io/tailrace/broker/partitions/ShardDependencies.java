@@ -5,7 +5,6 @@ import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.log.LogDirectories;
 import java.util.Optional;
@@ -37,6 +36,5 @@ public record ShardDependencies(
         Runnable onCorruption,
         ControllerClient controller,
         Uuid incarnationId,
-        Lease lease,
         LogDirMoveThrottle movePace,
         Optional<RemoteStore> remoteStore) {}

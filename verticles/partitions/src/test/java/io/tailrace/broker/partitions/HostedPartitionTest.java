@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.controller.TestController;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.RemoteLog;
 import io.tailrace.cluster.metadata.RemoteSpan;
+import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.FetchAnswer;
 import io.tailrace.cluster.replication.FetchPosition;
@@ -153,9 +157,10 @@ class HostedPartitionTest {
                     new ByteBudget(1000),
                     List.of(new Read.Part(key, 0, 1000, -1, -1)));
 
-            Read.Reply reply = new PartitionReader(shard, () -> true, any -> true, false, new ReplicaWindows(1, 30_000))
+            Read.Reply reply = new PartitionReader(shard, any -> 0, false, new ReplicaWindows(1, 30_000))
                     .read(
                             read,
+                            new Authority(new Standing(ClusterImage.empty(""), Lease.HELD)),
                             new HostedPartition[] {partition},
                             new ReadVerdict[] {ReadVerdict.Served.FROM_THE_LOG},
                             new BitSet(),

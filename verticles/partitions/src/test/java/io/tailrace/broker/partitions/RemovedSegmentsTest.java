@@ -4,11 +4,15 @@ package io.tailrace.broker.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.controller.TestController;
+import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Lease;
+import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.cluster.replication.LeaderEvent;
@@ -221,9 +225,10 @@ class RemovedSegmentsTest {
         List<Read.Part> parts = List.of(new Read.Part(partition.key(), offset, 1000, -1, -1));
         Read read = new Read(
                 Isolation.LOG_END, 0, new ReadGate(1), new ByteBudget(1000), parts, follower, false, false, false);
-        Read.Result result = new PartitionReader(shard, () -> true, any -> true, false, new ReplicaWindows(1, 30_000))
+        Read.Result result = new PartitionReader(shard, any -> 0, false, new ReplicaWindows(1, 30_000))
                 .read(
                         read,
+                        new Authority(new Standing(ClusterImage.empty(""), Lease.HELD)),
                         new HostedPartition[] {partition},
                         new ReadVerdict[] {verdict},
                         new BitSet(),

@@ -7,7 +7,6 @@ import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -26,13 +25,7 @@ import java.util.Optional;
  * @param topics creates {@code _schemas}
  */
 public record RegistryDependencies(
-        Vertx vertx,
-        int nodeId,
-        MetadataView metadata,
-        Bus bus,
-        LogShards logs,
-        CoordinatorTopics topics,
-        Lease lease) {
+        Vertx vertx, int nodeId, MetadataView metadata, Bus bus, LogShards logs, CoordinatorTopics topics) {
 
     Optional<TopicImage> topic() {
         return metadata.image().topic(RegistryRecord.TOPIC);

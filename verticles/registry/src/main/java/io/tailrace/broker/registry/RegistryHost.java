@@ -4,6 +4,7 @@ package io.tailrace.broker.registry;
 import io.tailrace.broker.time.Deadline;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ImportState;
+import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryRecord;
@@ -54,10 +55,11 @@ final class RegistryHost {
      * unknown: if the leader is unreachable or lacks its lease, or if this node may have missed the topic's creation.
      */
     Future<Void> catchUp() {
+        Standing standing = deps.metadata().standing();
         return current()
                 .map(it -> it.catchUps().catchUp())
                 .orElseGet(
-                        () -> deps.lease().isHeld()
+                        () -> standing.isCurrent()
                                 ? Future.succeededFuture()
                                 : Future.failedFuture(
                                         RegistryError.NO_LEADER.because(

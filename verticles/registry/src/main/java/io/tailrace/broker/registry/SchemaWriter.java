@@ -2,9 +2,10 @@
 package io.tailrace.broker.registry;
 
 import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.bus.Gates;
 import io.tailrace.cluster.bus.Append;
-import io.tailrace.cluster.bus.ConfirmLeader;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.protocol.time.SteadyClock;
@@ -133,9 +134,9 @@ final class SchemaWriter {
     private Future<WriteOutcome> commit(Change change, int leaderEpoch, RegistryDecision decision, long endOffset) {
         if (decision.records().isEmpty()) {
             // Without an append, nothing would show that this leader has been replaced.
-            return askOwnShard(new ConfirmLeader(tail.partition()))
-                    .otherwise(false)
-                    .map(leads -> leads
+            return new Gates(deps.bus(), deps.metadata())
+                    .prove(new LeaderClaim(tail.partition(), leaderEpoch))
+                    .map(proof -> proof.isPresent()
                             ? new WriteOutcome(decision.response(), endOffset, false)
                             : WriteOutcome.failed(
                                     RegistryError.NO_LEADER,

@@ -87,6 +87,10 @@ public final class Bus {
         this.shareStates = routes(vertx, SHARE_STATE, 1, only -> Addresses.shareState(nodeId))[0];
     }
 
+    int nodeId() {
+        return nodeId;
+    }
+
     private static Route[] routes(Vertx vertx, String family, int shardCount, IntFunction<String> addresses) {
         LocalCodec codec = new LocalCodec(family);
         vertx.eventBus().registerCodec(codec);
@@ -265,7 +269,7 @@ public final class Bus {
      * Returns the caller's context. Vert.x duplicates it for each message; unwrapping lets all its replies share one
      * task.
      */
-    private ContextInternal context() {
+    ContextInternal context() {
         return vertx.getOrCreateContext().unwrap();
     }
 

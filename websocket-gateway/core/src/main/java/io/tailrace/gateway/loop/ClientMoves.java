@@ -114,7 +114,7 @@ public final class ClientMoves {
         if (isStopping || !clients.isListening()) {
             return NodeLoad.State.CLOSED;
         }
-        return metadata.isCutOff() ? NodeLoad.State.ISOLATED : NodeLoad.State.SERVING;
+        return metadata.standing().isCutOff() ? NodeLoad.State.ISOLATED : NodeLoad.State.SERVING;
     }
 
     private Stream<BrokerImage> peers() {
@@ -242,7 +242,7 @@ public final class ClientMoves {
         /** Ends the moves when all other nodes stop too. A node that is only slow may still take clients. */
         private void watchPeers() {
             peerLoads().onSuccess(loads -> {
-                boolean hasLease = !metadata.lease().isLost();
+                boolean hasLease = !metadata.standing().hasLostLease();
                 if (loads.stream()
                         .anyMatch(it -> it.takesClients() || hasLease && it.state() != NodeLoad.State.CLOSED)) {
                     later(this::watchPeers);

@@ -3,6 +3,7 @@ package io.tailrace.gateway.loop;
 
 import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
@@ -61,9 +62,9 @@ public record TopicFinder(MetadataView metadata) {
         if (!visitor.may(operation, name)) {
             return new Found(null, ErrorCode.NOT_AUTHORIZED, null);
         }
-        boolean isCurrent = metadata.isCurrent(); // read first: a lease vouches only for later images
-        TopicImage topic = metadata.image().topics().get(name);
-        if (topic == null && !isCurrent) {
+        Standing standing = metadata.standing();
+        TopicImage topic = standing.image().topics().get(name);
+        if (topic == null && !standing.isCurrent()) {
             return new Found(
                     null,
                     ErrorCode.UNAVAILABLE,

@@ -72,12 +72,7 @@ final class ClientMovesTest {
 
         @Override
         public Lease lease() {
-            return () -> hasLease;
-        }
-
-        @Override
-        public boolean isCutOff() {
-            return !hasLease && !isLossShared;
+            return hasLease ? Lease.HELD : isLossShared ? Lease.LOST_BY_MOST : Lease.LOST;
         }
 
         Page connect(boolean isMovable) {

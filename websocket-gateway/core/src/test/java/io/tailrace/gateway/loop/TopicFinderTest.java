@@ -4,6 +4,7 @@ package io.tailrace.gateway.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.session.ErrorCode;
@@ -18,7 +19,7 @@ class TopicFinderTest {
     private static final Visitor VISITOR =
             new Visitor(KafkaPrincipal.ANONYMOUS, "", (principal, host, operation, type, name) -> true);
 
-    private record NoTopics(boolean isCurrent) implements MetadataView {
+    private record NoTopics(Lease lease) implements MetadataView {
 
         @Override
         public ClusterImage image() {
@@ -32,7 +33,8 @@ class TopicFinderTest {
     @ParameterizedTest
     @CsvSource({"true, UNKNOWN_TOPIC", "false, UNAVAILABLE"})
     void deniesATopicOnlyWhileTheMetadataIsCurrent(boolean isCurrent, ErrorCode expected) {
-        TopicFinder.Found found = new TopicFinder(new NoTopics(isCurrent)).find("chat", VISITOR, AclOperation.READ);
+        TopicFinder.Found found = new TopicFinder(new NoTopics(isCurrent ? Lease.HELD : Lease.LOST))
+                .find("chat", VISITOR, AclOperation.READ);
 
         assertThat(found.topic()).isNull();
         assertThat(found.error()).isEqualTo(expected);

@@ -7,6 +7,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.KeyLookups;
@@ -251,9 +252,9 @@ public final class DurableStreams {
     /** @param isInDoubt whether an earlier attempt may have been written */
     private Future<StreamReply> attempt(
             StreamRequest request, long startMs, long deadlineMs, long backoffMs, boolean isInDoubt) {
-        boolean isCurrent = deps.metadata.isCurrent();
-        TopicImage topic = deps.metadata.image().topics().get(request.topic());
-        StreamReply rejection = rejection(request.topic(), topic, isCurrent);
+        Standing standing = deps.metadata.standing();
+        TopicImage topic = standing.image().topics().get(request.topic());
+        StreamReply rejection = rejection(request.topic(), standing);
         if (rejection != null) {
             return Future.succeededFuture(isInDoubt && request.operation().isWrite() ? inDoubt(rejection) : rejection);
         }
@@ -291,13 +292,10 @@ public final class DurableStreams {
         return StreamReply.error(Status.UNKNOWN, "the write may or may not have happened: " + last.text());
     }
 
-    /**
-     * Returns why a topic serves no streams, or null.
-     *
-     * @param isCurrent must be read before the topic, because a lease vouches only for later images
-     */
-    static @Nullable StreamReply rejection(String name, @Nullable TopicImage topic, boolean isCurrent) {
-        if (topic == null && !isCurrent) {
+    /** Returns why a topic serves no streams, or null. */
+    static @Nullable StreamReply rejection(String name, Standing standing) {
+        TopicImage topic = standing.image().topics().get(name);
+        if (topic == null && !standing.isCurrent()) {
             return StreamReply.error(
                     Status.UNAVAILABLE,
                     "this node is not in touch with the cluster, and cannot tell whether there is a topic " + name);

@@ -2,7 +2,10 @@
 package io.tailrace.gateway.durable;
 
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.Authority;
+import io.tailrace.cluster.bus.Gate;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.memory.MemoryPlan;
@@ -29,13 +32,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,9 +57,6 @@ final class StreamHost {
     private static final long TICK_MS = 250;
     private static final long SWEEP_MS = 10_000;
     private static final long FIND_END_RETRY_MS = 50;
-
-    /** A commit, or a reply of the shard, proves for this long that the node still leads. */
-    private static final long CONFIRMED_MS = 50;
 
     /** A worker encodes a larger batch. */
     private static final long SMALL_BATCH_BYTES = 512 * 1024;
@@ -123,8 +123,10 @@ final class StreamHost {
         count(isWrite ? 0 : 1, bytes);
         Promise<StreamReply> ticket = Promise.promise();
         Led led = led(partition, leaderEpoch);
+        long earlierBatches = led.batches;
         led.step(machine -> machine.onRequest(ticket, request, clocks()));
-        return (isWrite ? ticket.future() : ticket.future().compose(led::confirm))
+        return ticket.future()
+                .compose(reply -> led.release(reply, earlierBatches))
                 .andThen(done -> count(isWrite ? 0 : -1, -bytes));
     }
 
@@ -214,16 +216,26 @@ final class StreamHost {
         private final long imageVersion = metadata.image().version();
         private final StreamMachine<Promise<StreamReply>> machine = new StreamMachine<>(clocks());
         private final ExpiryScan expiries;
+        private final Gate gate;
         private long configVersion = -1;
         private boolean freesSpace;
-        private long confirmedMs = SteadyClock.nowMs() - CONFIRMED_MS;
-        private @Nullable Future<Long> confirmation;
+
+        /** The number of batches that were sent to the log. */
+        private long batches;
+
+        /** The number of the last committed batch, which is a proof for the requests that arrived before it was sent. */
+        private long provenBatches;
+
         private boolean isPollDue;
         private boolean isOver;
 
         Led(PartitionKey partition, int leaderEpoch) {
             this.partition = partition;
             this.leaderEpoch = leaderEpoch;
+            this.gate = new Gate(new LeaderClaim(partition, leaderEpoch), metadata, (request, reply) -> logs.askOwn(
+                            partition, request)
+                    .otherwise(Optional.empty())
+                    .onSuccess(reply::accept));
             this.expiries = new ExpiryScan(
                     partition,
                     records,
@@ -231,21 +243,23 @@ final class StreamHost {
         }
 
         /**
-         * Passes on a reply that tells where a stream ends only if the shard still serves the partition. Another node may
-         * lead and have later writes, although this node's metadata does not say so.
+         * Passes a reply through the gate. A successor may have changed the stream, although this node's metadata does not say so.
+         * A stored write is proven by its own commit, so a refused one has not been stored.
+         *
+         * @param earlierBatches the value of {@link #batches} when the request arrived
          */
-        Future<StreamReply> confirm(StreamReply reply) {
-            long nowMs = SteadyClock.nowMs();
-            if (!reply.upToDate() && reply.status() != Status.NOT_FOUND && reply.status() != Status.GONE
-                    || nowMs - confirmedMs < CONFIRMED_MS) {
+        Future<StreamReply> release(StreamReply reply, long earlierBatches) {
+            boolean isRetried = reply.status() == Status.UNAVAILABLE || reply.status() == Status.UNKNOWN;
+            boolean hasOnlyRecords = !reply.messages().isEmpty() && !reply.upToDate();
+            if (isRetried || hasOnlyRecords || provenBatches > earlierBatches) {
                 return Future.succeededFuture(reply);
             }
-            if (confirmation == null || confirmation.isComplete()) {
-                confirmation = committedEnd().onSuccess(end -> confirmedMs = nowMs);
-            }
-            return confirmation
-                    .map(reply)
-                    .otherwise(failure -> StreamReply.error(Status.UNAVAILABLE, describe(failure)));
+            Promise<StreamReply> released = Promise.promise();
+            gate.pass(
+                    proof -> released.complete(reply),
+                    () -> released.complete(StreamReply.error(
+                            Status.UNAVAILABLE, "node " + nodeId + " may no longer lead the partition")));
+            return released.future();
         }
 
         private Future<Long> committedEnd() {
@@ -298,6 +312,7 @@ final class StreamHost {
 
         void close() {
             isOver = true;
+            gate.close();
             partitions.remove(partition);
             machine.close().stream()
                     .filter(effect -> effect instanceof Effect.Reply || effect instanceof Effect.Scan)
@@ -343,6 +358,7 @@ final class StreamHost {
 
         private void write(Effect.Write<?> write) {
             long startMs = SteadyClock.nowMs();
+            long number = ++batches;
             Future<MemoryRecords> built = write.writes().sizeBytes() <= SMALL_BATCH_BYTES
                     ? Future.succeededFuture(write.batch())
                     : context.executeBlocking(write::batch, false);
@@ -356,8 +372,8 @@ final class StreamHost {
                     .map(reply -> reply.results().getFirst())
                     .otherwise(failure -> Append.Result.refused(Errors.UNKNOWN_SERVER_ERROR, describe(failure)))
                     .onSuccess(result -> step(machine -> {
-                        if (result.error() == Errors.NONE) {
-                            confirmedMs = SteadyClock.nowMs();
+                        if (Authority.proveBy(result) != null) {
+                            provenBatches = number;
                             machine.onWritten(result.baseOffset(), clocks());
                         } else {
                             machine.onWriteFailed(error(result), clocks());

@@ -4,6 +4,7 @@ package io.tailrace.gateway.durable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
@@ -81,9 +82,9 @@ final class StreamList {
             Answers.refuse(ctx, "not allowed on " + name);
             return;
         }
-        boolean isCurrent = shared.topics().metadata().isCurrent();
-        TopicImage topic = shared.topics().metadata().image().topics().get(name);
-        StreamReply rejection = DurableStreams.rejection(name, topic, isCurrent);
+        Standing standing = shared.topics().metadata().standing();
+        TopicImage topic = standing.image().topics().get(name);
+        StreamReply rejection = DurableStreams.rejection(name, standing);
         if (rejection != null) {
             HttpReplies.error(ctx, rejection);
             return;

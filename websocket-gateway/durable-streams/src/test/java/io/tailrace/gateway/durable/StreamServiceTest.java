@@ -4,12 +4,14 @@ package io.tailrace.gateway.durable;
 import static io.tailrace.gateway.durable.ModelPartition.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.bus.ConfirmLeader;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.StreamTopics;
@@ -32,6 +34,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -174,8 +177,8 @@ final class StreamServiceTest {
     }
 
     @Test
-    void aLeaderWithoutItsLeaseDoesNotSayThatACachedStreamIsMissing() throws Exception {
-        cluster.set(true, partition(0, 1));
+    void aLeaderWithoutItsLeaseDoesNotSayThatACachedStreamIsMissing() {
+        cluster.set(true, partition(0, 1, 2));
         cluster.isEmpty = true;
         DurableStreams streams =
                 start((node, partition, epoch, request, timeoutMs) -> Future.failedFuture("no request is expected"));
@@ -184,9 +187,10 @@ final class StreamServiceTest {
                 .status();
         assertThat(head.get()).isEqualTo(Status.NOT_FOUND);
         cluster.hasLease = false;
-        while (head.get() == Status.NOT_FOUND) {
-            Thread.sleep(10); // the shard's last reply counts for a moment
-        }
+        assertThat(streams.serve(PARTITION, 0, StreamRequest.delete("t", "s"))
+                        .await()
+                        .status())
+                .isEqualTo(Status.UNAVAILABLE);
         assertThat(head.get()).isEqualTo(Status.UNAVAILABLE);
     }
 
@@ -238,8 +242,8 @@ final class StreamServiceTest {
         }
 
         @Override
-        public boolean isCurrent() {
-            return hasLease;
+        public Lease lease() {
+            return hasLease ? Lease.HELD : Lease.LOST;
         }
 
         @Override
@@ -249,6 +253,9 @@ final class StreamServiceTest {
                 Errors error = hasLease ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
                 return Future.succeededFuture(
                         (R) new ListOffsets.Reply(List.of(new ListOffsets.Result(error, 0, 0, 0))));
+            }
+            if (request instanceof ConfirmLeader) {
+                return Future.succeededFuture((R) Optional.empty());
             }
             if (request instanceof Read) {
                 reads.add(partition.partition());

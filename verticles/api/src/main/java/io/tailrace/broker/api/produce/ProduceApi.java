@@ -4,6 +4,7 @@ package io.tailrace.broker.api.produce;
 import io.tailrace.broker.api.Answer;
 import io.tailrace.broker.api.CurrentLeaders;
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.Gates;
 import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
@@ -75,6 +76,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     private static final int MAX_JOINED_PARTITIONS = 50_000;
 
     private final Bus bus;
+    private final Gates gates;
     private final TransactionCoordinators transactions;
     private final MetadataView metadata;
     private final Authorizer authorizer;
@@ -98,6 +100,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
         this.racks = racks;
         this.validation = new SchemaValidation(schemas);
         this.bus = bus;
+        this.gates = new Gates(bus, metadata);
         this.transactions = transactions;
         this.metadata = metadata;
         this.authorizer = authorizer;
@@ -111,7 +114,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, ProduceRequestData request) {
         countCrossRack(request);
-        ProduceSplit split = new ProduceSplit(bus, context.apiVersion() >= FIRST_WITH_TOPIC_IDS, refused);
+        ProduceSplit split = new ProduceSplit(bus, gates, context.apiVersion() >= FIRST_WITH_TOPIC_IDS, refused);
         ProduceResponseData response = split(context, request, split);
         boolean silent = request.acks() == 0;
         long deadlineMs = context.receivedMs() + timeoutMs(context, request);

@@ -3,6 +3,7 @@ package io.tailrace.broker.api.produce;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.bus.Gates;
 import io.tailrace.broker.bus.ShardSplit;
 import io.tailrace.broker.bus.ShardSplit.Shard;
 import io.tailrace.cluster.bus.Append;
@@ -16,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ApiException;
@@ -81,14 +83,16 @@ final class ProduceSplit {
     }
 
     private final Bus bus;
+    private final Gates gates;
     private final boolean byTopicId;
     private final EarlyRejections refused;
     private final List<Partition> partitions = new ArrayList<>();
     private boolean hasSchemas;
     private Errors firstError = Errors.NONE;
 
-    ProduceSplit(Bus bus, boolean byTopicId, EarlyRejections refused) {
+    ProduceSplit(Bus bus, Gates gates, boolean byTopicId, EarlyRejections refused) {
         this.bus = bus;
+        this.gates = gates;
         this.refused = refused;
         this.byTopicId = byTopicId;
     }
@@ -210,8 +214,12 @@ final class ProduceSplit {
         for (Partition partition : partitions) {
             NamedSchemas schemas = partition.schemas;
             if (schemas != null && !partition.isRejected() && !validation.passesAtOnce(schemas)) {
-                checks.add(validation.rejection(schemas).andThen(checked -> checked.result()
-                        .ifPresent(why -> rejectWithMessage(partition, why.error(), why.message()))));
+                Future<Optional<Append.Result>> rejection = gates.whileLeading(
+                        List.of(partition.part.partition().topicPartition()),
+                        () -> validation.rejection(schemas),
+                        Optional.of(Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)));
+                checks.add(rejection.andThen(checked ->
+                        checked.result().ifPresent(why -> rejectWithMessage(partition, why.error(), why.message()))));
             }
         }
         return checks.isEmpty() ? Future.succeededFuture() : Future.all(checks).mapEmpty();
@@ -248,6 +256,14 @@ final class ProduceSplit {
                 : addToTransaction(producer, missing, joined, coordinator);
     }
 
+    private Future<Errors> confirm(
+            Coordinator coordinator, BeginVerification.Part producer, Set<TopicPartition> names) {
+        return gates.whileLeading(
+                names,
+                () -> coordinator.confirm(producer.producerId(), producer.producerEpoch(), names),
+                Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
     private static BeginVerification.Part producerOf(Partition partition) {
         return FirstBatch.producer(partition.part.partition(), partition.part.records());
     }
@@ -259,18 +275,16 @@ final class ProduceSplit {
             Coordinator coordinator) {
         Set<TopicPartition> names = new HashSet<>();
         missing.forEach(partition -> names.add(partition.topicPartition()));
-        return coordinator
-                .confirm(producer.producerId(), producer.producerEpoch(), names)
-                .map(error -> {
-                    if (error == Errors.NONE) {
-                        joined.add(producer.producerId(), producer.producerEpoch(), missing);
-                    } else {
-                        partitions.stream()
-                                .filter(it -> !it.isRejected() && missing.contains(it.part.partition()))
-                                .forEach(it -> reject(it, error));
-                    }
-                    return error;
-                });
+        return confirm(coordinator, producer, names).map(error -> {
+            if (error == Errors.NONE) {
+                joined.add(producer.producerId(), producer.producerEpoch(), missing);
+            } else {
+                partitions.stream()
+                        .filter(it -> !it.isRejected() && missing.contains(it.part.partition()))
+                        .forEach(it -> reject(it, error));
+            }
+            return error;
+        });
     }
 
     /**
@@ -304,9 +318,8 @@ final class ProduceSplit {
                 first.add(producer.partition().topicPartition());
             }
         }
-        Future<Errors> confirmed = first.isEmpty()
-                ? Future.succeededFuture(Errors.NONE)
-                : coordinator.confirm(producer.producerId(), producer.producerEpoch(), first);
+        Future<Errors> confirmed =
+                first.isEmpty() ? Future.succeededFuture(Errors.NONE) : confirm(coordinator, producer, first);
         return confirmed.map(error -> {
             for (int i = 0; i < starts.size(); i++) {
                 applyVerification(shard.answers().get(i), starts.get(i), error);

@@ -52,7 +52,7 @@ public final class ProducerIds {
             if (next < endExclusive && !ProducerIdRanges.isLeftBehind(next, metadata.image())) {
                 return Future.succeededFuture(next++);
             }
-            if (metadata.lease().isLost()) {
+            if (metadata.standing().hasLostLease()) {
                 // The request will probably time out, and the client can ask another node meanwhile.
                 promise.fail(new UnavailableException(Errors.NOT_CONTROLLER));
             } else {

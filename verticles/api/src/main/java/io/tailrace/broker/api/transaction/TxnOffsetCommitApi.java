@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
@@ -151,13 +152,14 @@ public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequest
         if (late) {
             return Future.succeededFuture(Collections.nCopies(offsets.size(), Errors.COORDINATOR_LOAD_IN_PROGRESS));
         }
-        Future<Errors> confirmed = context.apiVersion() >= FIRST_THAT_ADDS_PARTITIONS
+        Supplier<Future<Errors>> confirm = () -> context.apiVersion() >= FIRST_THAT_ADDS_PARTITIONS
                 ? transactions.add(request.transactionalId(), request.producerId(), request.producerEpoch(), home)
                 : transactions.verify(request.transactionalId(), request.producerId(), request.producerEpoch(), home);
-        return confirmed.compose(verified -> verified == Errors.NONE
-                ? commitVerified(context, request, offsets)
-                : Future.succeededFuture(
-                        Collections.nCopies(offsets.size(), errorFor(context.apiVersion(), verified))));
+        return groups.whileCoordinating(
+                        request.groupId(), () -> confirm.get().map(error -> errorFor(context.apiVersion(), error)))
+                .compose(verified -> verified == Errors.NONE
+                        ? commitVerified(context, request, offsets)
+                        : Future.succeededFuture(Collections.nCopies(offsets.size(), verified)));
     }
 
     /**

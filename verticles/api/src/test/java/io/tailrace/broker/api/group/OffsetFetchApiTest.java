@@ -17,7 +17,6 @@ import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.DeleteTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.ControllerRequest.TopicRef;
-import io.tailrace.cluster.metadata.Lease;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The coordinator still has old offsets, because it has not noticed that the topic was recreated, or that it was replaced. */
+/** The coordinator still has old offsets, because it has not noticed that the topic was recreated. */
 final class OffsetFetchApiTest {
 
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
@@ -52,7 +51,7 @@ final class OffsetFetchApiTest {
     void offsetsOfATopicAreNoneInTheNextOfThatName() throws Exception {
         create(Topic.GROUP_METADATA_TOPIC_NAME);
         Uuid first = create("orders");
-        OffsetFetchApi api = api(new CommittedOffset(5, 0, "", 0, -1, first), () -> true);
+        OffsetFetchApi api = api(new CommittedOffset(5, 0, "", 0, -1, first));
         assertThat(offset(api)).isEqualTo(5);
         assertThat(fetch(api, null).groups().get(0).topics()).hasSize(1);
 
@@ -63,25 +62,13 @@ final class OffsetFetchApiTest {
         assertThat(fetch(api, null).groups().get(0).topics()).isEmpty();
     }
 
-    @Test
-    void aReplacedCoordinatorWithARenewedLeaseReturnsNoOffsets() throws Exception {
-        create(Topic.GROUP_METADATA_TOPIC_NAME);
-        long epoch = controller.image().brokers().get(ControllerAtHand.NODE).epoch();
-        OffsetFetchApi api = api(new CommittedOffset(5, 0, "", 0, -1, create("orders")), () -> {
-            controller.fence(ControllerAtHand.NODE, epoch, true);
-            return true;
-        });
-
-        assertThat(fetch(api, null).groups().get(0).errorCode()).isEqualTo(Errors.NOT_COORDINATOR.code());
-    }
-
     private Uuid create(String topic) {
         controller.ask(new CreateTopics(List.of(new NewTopic(topic, 1, 1, new TreeMap<>(), Map.of())), false));
         return controller.image().topic(topic).orElseThrow().id();
     }
 
     /** With a coordinator that has this offset, whatever happens to the topic. */
-    private OffsetFetchApi api(CommittedOffset committed, Lease lease) {
+    private OffsetFetchApi api(CommittedOffset committed) {
         Bus bus = new Bus(vertx, ControllerAtHand.NODE, 1);
         Replies replies = new Replies();
         bus.serveGroup(0, call -> {
@@ -92,9 +79,7 @@ final class OffsetFetchApiTest {
             replies.flush();
         });
         return new OffsetFetchApi(
-                new GroupCoordinators(bus, controller, ControllerAtHand.NODE, lease),
-                controller,
-                Authorizer.allowAll());
+                new GroupCoordinators(bus, controller, ControllerAtHand.NODE), controller, Authorizer.allowAll());
     }
 
     private static long offset(OffsetFetchApi api) throws Exception {

@@ -46,8 +46,8 @@ final class SyncGroupApiTest {
             replies.reply(call, new GroupReply.Refused(Errors.COORDINATOR_LOAD_IN_PROGRESS));
             replies.flush();
         });
-        SyncGroupApi api = new SyncGroupApi(
-                new GroupCoordinators(bus, controller, ControllerAtHand.NODE, () -> true), Authorizer.allowAll());
+        SyncGroupApi api =
+                new SyncGroupApi(new GroupCoordinators(bus, controller, ControllerAtHand.NODE), Authorizer.allowAll());
 
         SyncGroupResponseData answer = (SyncGroupResponseData) api.handle(
                         Asking.context(3),
