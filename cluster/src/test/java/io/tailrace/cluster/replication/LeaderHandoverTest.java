@@ -93,6 +93,29 @@ class LeaderHandoverTest {
     }
 
     @Test
+    void takesAppendsWithoutAControllerButAcknowledgesOnlyWhatASuccessorHas() {
+        beginHandover();
+        for (int node : List.of(2, 3)) {
+            fetch(node, 0);
+        }
+        assertThat(leader.isResigning()).isTrue();
+        step(new AppendRequested<>("held", ONE, -1));
+
+        step(new LeaderEvent.LeaseChanged<>(false));
+        assertThat(step(new LeaderEvent.ControllerChanged<>(true))).containsExactly(notLeader("held"));
+        assertThat(step(new AppendRequested<>("stored", ONE, -1))).containsExactly(new LeaderEffect.Append<>("stored"));
+        store(ONE);
+
+        assertThat(step(new LeaderEvent.LeaseChanged<>(true)))
+                .as("the controller may accept the resignation")
+                .isEmpty();
+        step(new LeaderEvent.ControllerChanged<>(false));
+        assertThat(step(new AppendRequested<>("held again", ONE, -1))).isEmpty();
+        assertThat(fetch(2)).isEmpty();
+        assertThat(fetch(3)).contains(new Acknowledge<>("stored"));
+    }
+
+    @Test
     void commitsAStoredAppendInItsNextEpochWithFetchesOfThatEpoch() {
         store(ALL);
         fetch(2);
@@ -134,7 +157,11 @@ class LeaderHandoverTest {
     }
 
     private List<LeaderEffect<String>> fetch(int node) {
-        return step(new LeaderEvent.FollowerFetched<>(node, node * 10L, leader.leaderEpoch(), END, END, 0));
+        return fetch(node, END);
+    }
+
+    private List<LeaderEffect<String>> fetch(int node, long end) {
+        return step(new LeaderEvent.FollowerFetched<>(node, node * 10L, leader.leaderEpoch(), end, end, 0));
     }
 
     private List<LeaderEffect<String>> step(LeaderEvent<String> event) {

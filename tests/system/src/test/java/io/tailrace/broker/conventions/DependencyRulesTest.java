@@ -18,7 +18,13 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tailrace.broker.coordinator.HostedCoordinator;
 import io.tailrace.broker.request.KafkaApi;
+import io.tailrace.cluster.bus.Authority;
+import io.tailrace.cluster.bus.ConfirmLeader;
+import io.tailrace.cluster.metadata.Lease;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.Standing;
 import io.vertx.core.Completable;
 import io.vertx.core.Future;
 import java.util.List;
@@ -140,6 +146,53 @@ final class DependencyRulesTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("org.apache.ratis.."));
+    }
+
+    /** A lease says nothing about a partition without the metadata that it covers. */
+    @Test
+    void requestPathsNeverSeeTheBareLease() {
+        check(noClasses()
+                .that()
+                .doNotBelongToAnyOf(Lease.class, Standing.class, MetadataView.class, Authority.class)
+                .and()
+                .resideOutsideOfPackage("io.tailrace.broker.controller")
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(Lease.class)
+                .orShould()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "the lease is read",
+                        access -> access.getName().equals("lease")
+                                && (access.getTargetOwner().isAssignableTo(MetadataView.class)
+                                        || access.getTargetOwner().isEquivalentTo(Standing.class)))));
+    }
+
+    @Test
+    void leadersAnswerOnlyThroughTheGate() {
+        assertThat(callersOf(Authority.class, "<init>")).containsOnly("Authority", "Gate", "Confirmations");
+        assertThat(callersOf(Standing.class, "<init>")).containsOnly("MetadataView");
+        assertThat(callersOf(ConfirmLeader.class, "<init>")).containsOnly("Gate");
+        assertThat(callersOf(HostedCoordinator.class, "submit"))
+                .as("the coordinators' own work")
+                .containsOnly("HostedCoordinator", "Endings", "GroupCoordinatorVerticle", "ShareStateVerticle");
+        check(noClasses()
+                .that()
+                .resideInAnyPackage(
+                        "io.tailrace.broker.partitions..",
+                        "io.tailrace.broker.coordinator",
+                        "io.tailrace.broker.group",
+                        "io.tailrace.broker.transaction",
+                        "io.tailrace.broker.share",
+                        "io.tailrace.broker.api..")
+                .should()
+                .callMethod(Standing.class, "isCurrent"));
+    }
+
+    private static List<String> callersOf(Class<?> owner, String member) {
+        return CLASSES.get(owner).getAccessesToSelf().stream()
+                .filter(access -> access.getName().equals(member))
+                .map(access -> access.getOriginOwner().getSimpleName())
+                .toList();
     }
 
     @Test
