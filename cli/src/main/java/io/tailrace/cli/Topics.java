@@ -44,6 +44,7 @@ final class Topics {
                         ALL,
                         CommandOutput.NAMES),
                 VerifyReplicas.spec(),
+                ElectCommand.spec(),
                 new CommandSpec("topics list", "", "Lists topics.", Topics::list, ALL),
                 new CommandSpec("topics describe", "TOPIC", "Shows the partitions of a topic.", Topics::show),
                 new CommandSpec(

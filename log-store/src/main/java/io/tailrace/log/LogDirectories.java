@@ -56,7 +56,8 @@ public final class LogDirectories {
     private static final Pattern DELETED = Pattern.compile(".+-\\d{1,9}\\.[0-9a-fx]+(-torn)?" + DELETE_SUFFIX);
 
     /** The directories that other parts of the node, or the file system, keep in a log directory. */
-    private static final Set<String> OF_OTHER_PARTS = Set.of("__cluster_metadata", "key-indexes", "lost+found");
+    private static final Set<String> OF_OTHER_PARTS =
+            Set.of("__cluster_metadata", "key-indexes", "lost+found", SetAside.FOLDER);
 
     /**
      * A partition directory that was found at startup.

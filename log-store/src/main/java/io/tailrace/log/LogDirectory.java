@@ -22,12 +22,17 @@ final class LogDirectory {
      */
     private static final long SPACE_CHECK_MS = 50;
 
+    /** How long the measured size of the records that are set aside is used, because measuring visits all their files. */
+    private static final long SET_ASIDE_CHECK_MS = 2_000;
+
     private final Disk disk;
     private final Path path;
     private final long minFreeBytes;
     private @Nullable StorageException fault;
     private long freeBytes = Long.MAX_VALUE;
     private long nextSpaceCheckMs = Long.MIN_VALUE;
+    private long setAsideBytes;
+    private long nextSetAsideCheckMs = Long.MIN_VALUE;
     private int partitions;
     private boolean syncsTogether;
     private boolean lastSyncedTogether;
@@ -156,6 +161,30 @@ final class LogDirectory {
     /** Returns the free space below which the directory {@link #isLow}. */
     long lowBytes() {
         return 4 * Math.min(minFreeBytes, Long.MAX_VALUE / 4);
+    }
+
+    /**
+     * Accounts for records that are about to be {@linkplain SetAside set aside}. All of those together may take as much
+     * space as stays free. The first ones are exempt from that, because an operator could discard nothing for them.
+     *
+     * @throws StorageException of kind NO_SPACE if they do not fit
+     */
+    void reserveSetAside(long copiedBytes, long renamedBytes, long nowMs) {
+        if (nowMs >= nextSetAsideCheckMs) {
+            setAsideBytes = SetAside.list(disk, path).stream()
+                    .mapToLong(SetAside::sizeBytes)
+                    .sum();
+            nextSetAsideCheckMs = nowMs + SET_ASIDE_CHECK_MS;
+        }
+        long free = disk.usableBytes(path);
+        long total = setAsideBytes + copiedBytes + renamedBytes;
+        if (copiedBytes > free || (setAsideBytes > 0 && total > free)) {
+            throw new StorageException(
+                    StorageException.Kind.NO_SPACE,
+                    path
+                            + " has no room to set aside the records that the leader lacks. Free space, or run tailrace set-aside discard");
+        }
+        setAsideBytes = total;
     }
 
     private long freeBytes(long nowMs) {

@@ -18,6 +18,26 @@ record LogTruncation(LogState state, Staging staging) {
      * Implements {@link PartitionLog#truncateTo}: removes the batch that contains {@code offset} and all later ones.
      */
     long truncateTo(long offset) {
+        return truncateTo(offset, () -> {});
+    }
+
+    /** Implements {@link PartitionLog#setAsideFrom}. */
+    SetAside setAsideFrom(long offset) {
+        SetAsideWriter writer = new SetAsideWriter(state, offset);
+        try {
+            writer.prepare();
+            truncateTo(offset, writer::moveSegments);
+        } catch (StorageException e) {
+            if (e.kind() == StorageException.Kind.NO_SPACE) {
+                writer.target().discard(); // the log still has all records
+            }
+            throw e;
+        }
+        return writer.target();
+    }
+
+    /** @param beforeCut runs when recovery expects the truncation, and may take away the segments that it drops */
+    private long truncateTo(long offset, Runnable beforeCut) {
         if (offset >= state.logEndOffset()) {
             LoadedLog loaded = state.loaded();
             loaded.epochs().truncateFromEnd(offset);
@@ -30,11 +50,12 @@ record LogTruncation(LogState state, Staging staging) {
         if (end < state.logStartOffset()) {
             truncateFullyAndStartAt(
                     // the truncation also removes the batch that contains the log start offset, so nothing remains
-                    state.logStartOffset());
+                    state.logStartOffset(), beforeCut);
             return state.logStartOffset();
         }
         keepProducersOfDeletedBatches(loaded, end);
         state.tickets().beforeTruncation(loaded, end, state.orderedStartOffset());
+        complete(beforeCut);
         complete(() ->
                 cut(loaded, loaded.segments().truncateTo(offset, state.config().segments())));
         return state.logEndOffset();
@@ -61,9 +82,14 @@ record LogTruncation(LogState state, Staging staging) {
 
     /** Implements {@link PartitionLog#truncateFullyAndStartAt}: empties the log and restarts it at {@code offset}. */
     void truncateFullyAndStartAt(long offset) {
+        truncateFullyAndStartAt(offset, () -> {});
+    }
+
+    private void truncateFullyAndStartAt(long offset, Runnable beforeCut) {
         staging.requireEmpty();
         LoadedLog loaded = state.loaded();
         state.tickets().beforeTruncation(loaded, 0, offset);
+        complete(beforeCut);
         complete(() -> {
             loaded.segments().restartAt(offset);
             loaded.epochs().clear();

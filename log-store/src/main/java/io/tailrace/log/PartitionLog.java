@@ -311,6 +311,30 @@ public final class PartitionLog {
         return endOffset;
     }
 
+    /**
+     * Like {@link #truncateTo}, but keeps the removed records for an operator. It blocks while it copies a part of one
+     * segment.
+     *
+     * @param offset at least the log start, and below the log end
+     */
+    public SetAside setAsideFrom(long offset) {
+        SetAside kept = state.guarded(() -> cut.setAsideFrom(offset));
+        assert state.checkInvariants();
+        return kept;
+    }
+
+    /**
+     * Raises the log end to {@code offset}, and blocks until that is durable. An empty batch marks each end of the gap, so
+     * that readers and followers pass it as they pass one of compaction. No batches may be staged.
+     */
+    public void skipTo(long offset, int leaderEpoch, long nowMs) {
+        state.guarded(() -> {
+            staging.skipTo(offset, leaderEpoch, nowMs);
+            return offset;
+        });
+        assert state.checkInvariants();
+    }
+
     /** Removes all records and restarts the log at {@code offset}, which must not be below the log start. */
     public void truncateFullyAndStartAt(long offset) {
         state.guarded(() -> {

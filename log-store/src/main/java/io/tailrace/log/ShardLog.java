@@ -571,6 +571,14 @@ public final class ShardLog implements AutoCloseable {
         }
     }
 
+    /** Returns what is set aside in the online directories. The shards share those, so only the first one lists them. */
+    public List<SetAside> listSetAside() {
+        return logDirs.stream()
+                .filter(it -> state.config().shard() == 0 && it.fault() == null)
+                .flatMap(it -> SetAside.list(disk, it.path()).stream())
+                .toList();
+    }
+
     /** Returns the offline directories and their failures. */
     public Map<Path, StorageException> directoryFailures() {
         Map<Path, StorageException> failures = new LinkedHashMap<>();

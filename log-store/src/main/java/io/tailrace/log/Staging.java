@@ -4,6 +4,7 @@ package io.tailrace.log;
 import io.tailrace.log.append.AppendTerms;
 import io.tailrace.log.append.PreparedAppend;
 import io.tailrace.log.append.RecordFacts;
+import io.tailrace.log.compaction.EmptyBatch;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
 import io.tailrace.log.epoch.LeaderEpochs;
@@ -123,6 +124,23 @@ final class Staging {
         }
         bytes += buffer.remaining();
         state.stagedTo(endOffset);
+    }
+
+    /** Implements {@link PartitionLog#skipTo}. */
+    void skipTo(long offset, int leaderEpoch, long nowMs) {
+        requireEmpty();
+        LoadedLog loaded = state.loaded();
+        try {
+            for (long mark : new long[] {state.nextOffset(), offset - 1}) {
+                if (state.nextOffset() < offset) {
+                    stage(loaded, EmptyBatch.of(mark, mark, leaderEpoch, shard.timestamp(nowMs)), mark + 1);
+                }
+            }
+            write(false, nowMs);
+        } finally {
+            clear();
+        }
+        state.tickets().syncNow(loaded);
     }
 
     void assignEpoch(LeaderEpochs epochs, int epoch, long startOffset) {

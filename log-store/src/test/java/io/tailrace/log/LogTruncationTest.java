@@ -42,6 +42,39 @@ class LogTruncationTest {
     }
 
     @Test
+    void aSkipThatAPowerCutInterruptsCanBeRepeated() {
+        long floor = 1_000_000_000_000L;
+        append(log, Batches.of(0, "a"));
+        commit(shard);
+        shard.close();
+        SimDisk before = disk;
+        boolean isDone = false;
+        for (int step = 0; !isDone; step++) {
+            disk = before.afterCrash(new Random(step));
+            reopen();
+            disk.crashAt(step);
+            try {
+                log.skipTo(floor, 7, 0);
+                assertThat(log.durableEndOffset()).isEqualTo(floor);
+                isDone = true;
+            } catch (SimDisk.PowerCut expected) {
+                // The next leader skips again.
+            }
+            disk = disk.afterCrash(new Random(step));
+            reopen();
+            if (!isDone && log.logEndOffset() < floor) {
+                log.skipTo(floor, 8, 0);
+            }
+            append(log, Batches.of(0, "b"));
+            commit(shard);
+
+            assertThat(Logs.values(log, 0, 1, 100)).containsExactly("a");
+            assertThat(Logs.values(log, floor, floor + 1, 100)).containsExactly("b");
+            assertThat(log.epochEnd(0)).isEqualTo(new EpochEnd(0, 1));
+        }
+    }
+
+    @Test
     void epochsThatACutTookDoNotComeBack() {
         copy(0, 50);
         copy(1, 80);

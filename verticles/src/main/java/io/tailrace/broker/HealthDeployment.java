@@ -45,6 +45,7 @@ final class HealthDeployment implements HealthSources {
             ProblemCode.CLIENTS_REFUSED,
             ProblemCode.NO_CONTROLLER,
             ProblemCode.LOG_CORRUPT,
+            ProblemCode.LOG_LOST,
             ProblemCode.TIERING_FAILING,
             ProblemCode.TOKENS_REJECTED,
             ProblemCode.CERTIFICATE_UNUSABLE,

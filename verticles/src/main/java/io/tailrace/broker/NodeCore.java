@@ -172,6 +172,8 @@ public final class NodeCore {
     private void watchHealth() {
         health.watch(ProblemCode.TIERING_FAILING, tiering::problems);
         health.watch(ProblemCode.LOG_CORRUPT, this::corruptLogs);
+        health.watch(ProblemCode.LOG_LOST, () -> LossReports.lostLogs(logs));
+        health.watch(ProblemCode.RECORDS_SET_ASIDE, () -> LossReports.setAside(logs));
         health.watch(ProblemCode.DISK_FAILED, this::failedDirectories);
         health.watch(ProblemCode.MIRROR_FAILING, this::mirrorProblems);
         health.watch(ProblemCode.OVERLOADED, this::overload);

@@ -325,7 +325,8 @@ final class Decisions {
         List<ConfigTarget> trusted = request.alterations().stream()
                 .filter(it -> request.replace()
                         || it.changes().stream()
-                                .anyMatch(change -> change.key().equals(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)))
+                                .anyMatch(change -> change.key().equals(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)
+                                        || change.key().equals(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG)))
                 .map(ConfigAlteration::target)
                 .toList();
         if (request.alterations().stream().anyMatch(Decisions::setsReplicas)) {

@@ -49,7 +49,7 @@ final class Elections {
         PartitionImage partition = found.get();
         Leadership.Rules rules = electionConfig.of(topic.get(), image);
         boolean settled = unclean
-                ? partition.leader() != PartitionImage.NO_LEADER
+                ? partition.leader() != PartitionImage.NO_LEADER && !partition.isInDoubt()
                 : partition.leader() == partition.replicas().get(0);
         if (settled) {
             return Outcome.refused(Errors.ELECTION_NOT_NEEDED, "Node " + partition.leader() + " leads already.");

@@ -68,7 +68,8 @@ final class EpochJumps {
                 epoch + 1,
                 it.partitionEpoch() + 1,
                 it.late(),
-                it.handingOver());
+                it.handingOver(),
+                it.unclean());
     }
 
     private static ControllerReply refused(Errors error, String message) {

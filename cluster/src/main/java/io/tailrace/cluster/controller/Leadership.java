@@ -30,7 +30,8 @@ import java.util.function.IntPredicate;
  * elections are allowed. Otherwise the partition has no leader.
  *
  * <p>A leader is always in the ISR, and the ISR is never empty: its last member stays in it while offline. That member
- * stays even after a crash, because no other replica is known to have more.
+ * stays even after a crash, because no other replica is known to have more. If it may have lost records, the partition
+ * is {@linkplain PartitionImage#isInDoubt in doubt} until another replica joins the ISR, or until an unclean election.
  *
  * <p><b>Late replicas</b> ({@link PartitionImage#late}) exist only after an earlier release has led the partition. They
  * have all committed records, but may not have synced them. They may lead, but do not count towards
@@ -194,9 +195,12 @@ final class Leadership {
                 : Optional.of(after);
     }
 
-    /** Elects any active replica, eligible or not; empty if there is none. Call this only for a partition without a leader. */
+    /**
+     * Elects any active replica, eligible or not; empty if there is none. Call this only for a partition that has no
+     * leader, or is in doubt.
+     */
     static Optional<PartitionImage> unclean(PartitionImage before, Rules rules) {
-        return with(before, rules.withUnclean());
+        return reconsidered(before, rules.withUnclean());
     }
 
     /**
@@ -246,15 +250,22 @@ final class Leadership {
         int leader = isr.contains(before.leader()) && electable.test(before.leader())
                 ? before.leader()
                 : first(rules.racks().sorted(replicas), isr, electable);
-        PartitionImage led = placed.withIsr(isr).withLeader(leader);
+        boolean isInDoubt = replicas.size() > 1
+                && isr.size() == 1
+                && (crashed.containsAll(isr) || (before.isInDoubt() && isr.equals(before.isr())));
+        isUnclean |= isInDoubt && rules.uncleanAllowed() && leader != PartitionImage.NO_LEADER;
+        List<Integer> doubted = isInDoubt && !isUnclean ? isr : List.of();
+        PartitionImage led = placed.withIsr(isr)
+                .withLeader(leader)
+                .withUnclean((isUnclean || before.unclean()) && !isr.containsAll(replicas));
         boolean commits = leader != PartitionImage.NO_LEADER
                 && minus(isr, before.late()).size() >= placed.effectiveMinIsr(rules.minInSync());
         if (commits || isUnclean) {
-            return led.withElr(List.of(), List.of()).withLate(intersect(intersect(before.late(), isr), trusted));
+            return led.withElr(List.of(), doubted).withLate(intersect(intersect(before.late(), isr), trusted));
         }
         List<Integer> elr = minus(trusted, isr);
         List<Integer> fallen = union(before.lastKnownElr(), intersect(union(before.isr(), before.elr()), crashed));
-        return led.withElr(union(elr, reserve), intersect(minus(minus(fallen, isr), elr), replicas))
+        return led.withElr(union(elr, reserve), union(intersect(minus(minus(fallen, isr), elr), replicas), doubted))
                 .withLate(intersect(before.late(), trusted));
     }
 

@@ -195,7 +195,8 @@ public final class NodeMoves {
 
     /**
      * Clears the ELR of each partition whose ISR is large enough after a change of {@code min.insync.replicas}. Such a
-     * partition commits records again, so the ELR's members would no longer have all committed records.
+     * partition commits records again, so the ELR's members would no longer have all committed records. Also ends the
+     * doubt about a leader if unclean elections are now allowed.
      *
      * @param topics the topics that the change affects
      */
@@ -203,8 +204,9 @@ public final class NodeMoves {
         change(
                 topics,
                 draft,
-                (partition, rules) ->
-                        partition.elr().isEmpty() ? Optional.empty() : Leadership.reconsidered(partition, rules));
+                (partition, rules) -> partition.elr().isEmpty() && !partition.isInDoubt()
+                        ? Optional.empty()
+                        : Leadership.reconsidered(partition, rules));
     }
 
     /** Moves leadership back to the preferred replicas that are in sync and not demoted. */

@@ -12,7 +12,7 @@ import java.util.List;
  * @param elr eligible leader replicas (KIP-966): out of sync but known to hold every record below the high watermark.
  *     They left the ISR when it was, or became, smaller than min.insync.replicas, and the high watermark does not
  *     advance in that state
- * @param lastKnownElr ELR members that restarted after an unclean shutdown (KIP-966)
+ * @param lastKnownElr ELR members that restarted after an unclean shutdown (KIP-966); see also {@link #isInDoubt}
  * @param addingReplicas replicas that a reassignment adds (KIP-455)
  * @param removingReplicas replicas that a reassignment removes (KIP-455)
  * @param leader node id, or {@link #NO_LEADER}
@@ -21,6 +21,8 @@ import java.util.List;
  * @param late the members of the ISR and ELR that may not have synced all committed records, which only earlier
  *     releases allow ({@link LateSyncs}), in ascending order
  * @param handingOver true while the controller waits for the leader to finish its appends and resign
+ * @param unclean true from an unclean election until all replicas are in sync. Meanwhile the others may have committed
+ *     records that the leader lacks
  */
 public record PartitionImage(
         int index,
@@ -34,7 +36,8 @@ public record PartitionImage(
         int leaderEpoch,
         int partitionEpoch,
         List<Integer> late,
-        boolean handingOver) {
+        boolean handingOver,
+        boolean unclean) {
 
     /** The leader of a partition that has none. */
     public static final int NO_LEADER = -1;
@@ -88,6 +91,7 @@ public record PartitionImage(
                 leaderEpoch,
                 partitionEpoch,
                 List.of(),
+                false,
                 false);
     }
 
@@ -114,6 +118,31 @@ public record PartitionImage(
                 && replicas.stream().anyMatch(node -> !isr.contains(node) && !addingReplicas.contains(node));
     }
 
+    /**
+     * Returns true if the only member of the ISR may have lost records, and no other replica has joined it since. It
+     * stays in the ISR because that is never empty, and is also listed in the last known ELR.
+     */
+    public boolean isInDoubt() {
+        return isr.size() == 1 && lastKnownElr.contains(isr.getFirst());
+    }
+
+    public PartitionImage withUnclean(boolean changed) {
+        return new PartitionImage(
+                index,
+                replicas,
+                isr,
+                elr,
+                lastKnownElr,
+                addingReplicas,
+                removingReplicas,
+                leader,
+                leaderEpoch,
+                partitionEpoch,
+                late,
+                handingOver,
+                changed);
+    }
+
     /** Returns a copy with another ISR. Leader and epochs are unchanged. */
     public PartitionImage withIsr(List<Integer> changed) {
         return new PartitionImage(
@@ -128,7 +157,8 @@ public record PartitionImage(
                 leaderEpoch,
                 partitionEpoch,
                 late,
-                handingOver);
+                handingOver,
+                unclean);
     }
 
     /** Returns a copy with another leader, which ends a handover. The epochs are unchanged. */
@@ -145,7 +175,8 @@ public record PartitionImage(
                 leaderEpoch,
                 partitionEpoch,
                 late,
-                handingOver && changed == leader);
+                handingOver && changed == leader,
+                unclean);
     }
 
     public PartitionImage withHandingOver(boolean changed) {
@@ -161,7 +192,8 @@ public record PartitionImage(
                 leaderEpoch,
                 partitionEpoch,
                 late,
-                changed);
+                changed,
+                unclean);
     }
 
     public PartitionImage withElr(List<Integer> changed, List<Integer> lastKnown) {
@@ -177,7 +209,8 @@ public record PartitionImage(
                 leaderEpoch,
                 partitionEpoch,
                 late,
-                handingOver);
+                handingOver,
+                unclean);
     }
 
     public PartitionImage withLate(List<Integer> changed) {
@@ -193,7 +226,8 @@ public record PartitionImage(
                 leaderEpoch,
                 partitionEpoch,
                 changed,
-                handingOver);
+                handingOver,
+                unclean);
     }
 
     /** Returns a copy with other replicas and another reassignment state. */
@@ -210,7 +244,8 @@ public record PartitionImage(
                 leaderEpoch,
                 partitionEpoch,
                 late,
-                handingOver);
+                handingOver,
+                unclean);
     }
 
     /**
@@ -244,6 +279,7 @@ public record PartitionImage(
                 nextLeaderEpoch,
                 before.partitionEpoch + 1,
                 late,
-                handingOver);
+                handingOver,
+                unclean);
     }
 }

@@ -304,6 +304,21 @@ public final class Coverage {
         return isInSync() ? Copy.WAIT : Copy.RESTART;
     }
 
+    /**
+     * Returns true if a response makes this follower drop records that may be committed. Its own high watermark can be
+     * outdated, so after an unclean election that holds for any record. A mirror drops records only on an operator's
+     * order.
+     *
+     * @param offset the first offset that is dropped
+     * @param committedOffset this replica's high watermark before the response
+     */
+    public boolean mustSetAside(FetchAnswer answer, long offset, long committedOffset) {
+        return offset < log.logEndOffset()
+                && (offset < committedOffset || placement.image().unclean())
+                && !answer.isRecopy()
+                && !placement.isMirrored();
+    }
+
     private boolean isReplicated() {
         return placement.image().replicas().size() > 1;
     }

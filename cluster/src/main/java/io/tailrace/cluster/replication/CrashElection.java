@@ -32,13 +32,16 @@ import org.jspecify.annotations.Nullable;
  * with all records. Otherwise it hands over to a replica that has all committed records, even if that log is shorter,
  * and waits for one that is down. Without such a replica it leads with what it has.
  *
+ * <p>A node that has lost its whole log decides nothing until every other replica has responded, because any of them may
+ * have the last copy. Only an unclean election ends that wait.
+ *
  * <p>The election ends with {@link Effect.Lead} or {@link Effect.GiveUp}, or when the controller elects another node.
  */
 public final class CrashElection implements Machine<CrashElection.Event, CrashElection.Effect> {
 
     /**
      * The maximum time that a newly elected leader waits for the other active replicas to compare their logs with its
-     * own. After that it leads anyway, because nodes of earlier releases never respond.
+     * own. After that it decides without them, unless its own log is {@linkplain OwnLog#LOST lost}.
      */
     public static final long MAX_WAIT_MS = 20_000;
 
@@ -65,6 +68,8 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
         CUT,
         /** The log was created since the node started, so an earlier one may be lost. */
         NEW,
+        /** The log is empty, and the controller knows that this node may have lost records. That outlasts a restart. */
+        LOST,
         /** The log is readable, but segments were removed from it. */
         INCOMPLETE,
         /** The log is too damaged to load. */
@@ -167,6 +172,9 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
 
     private boolean hasWarned;
 
+    /** See {@link #awaited}. */
+    private List<Integer> awaited = List.of();
+
     /** The results of the current round, by node id. */
     private final Map<Integer, Comparison> comparisons = new TreeMap<>();
 
@@ -209,6 +217,16 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
         return proposal == null && replicas.inSyncReplicas().size() == 1;
     }
 
+    /** Returns the replicas for which a lost log has waited longer than a start takes. */
+    public List<Integer> awaited() {
+        return awaited;
+    }
+
+    /** Returns true if no round can decide anything until the metadata changes. */
+    public boolean isParked() {
+        return replicas.equals(compared) && !awaited.stream().allMatch(this::isActive);
+    }
+
     /** Returns the ISR change that the controller has neither committed nor rejected yet, or null. */
     public @Nullable Proposal proposal() {
         return proposal;
@@ -240,7 +258,12 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
                 boolean hasFoundLoss = ended.log() == OwnLog.INCOMPLETE && log != OwnLog.INCOMPLETE;
                 log = ended.log();
                 if (replicas.equals(compared) && !hasFoundLoss) {
-                    return log == OwnLog.CORRUPT ? replaceCorrupt(nowMs) : decide(nowMs);
+                    awaited = List.of();
+                    return switch (log) {
+                        case CORRUPT -> replaceCorrupt(nowMs);
+                        case LOST -> replaceLost(nowMs);
+                        default -> decide(nowMs);
+                    };
                 }
             }
             case Event.Compared it -> {
@@ -290,6 +313,7 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
     /** Returns true if this node's log may lack records. It then waits as long for nodes that are down as for active ones. */
     private boolean hasLostLog() {
         return log == OwnLog.CORRUPT
+                || log == OwnLog.LOST
                 || (log == OwnLog.NEW && replicas.leaderEpoch() > 0)
                 || (log == OwnLog.CUT && !hasWitness);
     }
@@ -319,7 +343,8 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
                     .max(BY_LENGTH)
                     .orElse(null);
             if (longest == null && !complete.stream().allMatch(this::isAvailable)) {
-                return keepWaiting();
+                return keepWaiting(
+                        complete.stream().filter(node -> !isAvailable(node)).toList());
             }
         }
         effects.add(longest == null ? new Effect.Lead() : handOver(longest, false));
@@ -341,13 +366,32 @@ public final class CrashElection implements Machine<CrashElection.Event, CrashEl
                 && comparisons.getOrDefault(node, Comparison.SILENT).error() == Errors.NONE;
     }
 
-    private List<Effect> keepWaiting() {
+    private List<Effect> keepWaiting(List<Integer> nodes) {
         if (hasWarned) {
             return List.of();
         }
         hasWarned = true;
-        return List.of(new Effect.KeepWaiting(
-                complete.stream().filter(node -> !isAvailable(node)).toList()));
+        return List.of(new Effect.KeepWaiting(nodes));
+    }
+
+    private List<Effect> replaceLost(long nowMs) {
+        List<Integer> missing = replicas.replicas().stream()
+                .filter(node -> node != nodeId && !hasShownLog(node))
+                .toList();
+        if (missing.isEmpty()) {
+            return decide(nowMs);
+        }
+        if (nowMs - startMs < MAX_FENCED_WAIT_MS) {
+            return List.of();
+        }
+        awaited = missing;
+        return keepWaiting(missing);
+    }
+
+    /** A replica whose directory is offline responds without an end. It may still have the records. */
+    private boolean hasShownLog(int node) {
+        Comparison it = comparisons.getOrDefault(node, Comparison.SILENT);
+        return isActive(node) && it.error() == Errors.NONE && (it.isLonger() || it.endOffset() >= 0);
     }
 
     /**

@@ -39,4 +39,9 @@ public record FetchAnswer(
     public static FetchAnswer refused(Errors error) {
         return new FetchAnswer(error, -1, -1, null, -1);
     }
+
+    /** Returns true if the follower must empty its log only because of compaction. The leader lacks nothing then. */
+    public boolean isRecopy() {
+        return error == Errors.OFFSET_OUT_OF_RANGE && highWatermark < 0;
+    }
 }

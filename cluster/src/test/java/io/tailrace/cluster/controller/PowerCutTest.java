@@ -3,6 +3,7 @@ package io.tailrace.cluster.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.ControllerRequest.ElectLeaders;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
@@ -54,6 +55,45 @@ final class PowerCutTest {
 
         assertThat(harness.partition().leader()).isEqualTo(2);
         assertThat(harness.partition().elr()).doesNotContain(1);
+    }
+
+    @Test
+    void theLastInSyncReplicaWithoutItsLogsIsInDoubtUntilAnotherJoins() {
+        loseTheOnlyInSyncReplica();
+        cutPower();
+        restart(1, true);
+        assertThat(harness.partition()).matches(PartitionImage::isInDoubt);
+
+        harness.alter(1, harness.inSync(new Integer[] {1, 2}));
+        assertThat(harness.partition()).matches(it -> !it.isInDoubt() && !it.unclean());
+    }
+
+    @Test
+    void anUncleanElectionEndsTheDoubtAndIsRememberedUntilAllAreInSync() {
+        loseTheOnlyInSyncReplica();
+        harness.ask(new ControllerRequest.ElectLeaders(true, Optional.empty()));
+        assertThat(harness.partition()).matches(it -> !it.isInDoubt() && it.unclean());
+
+        harness.alter(1, harness.inSync(new Integer[] {1, 2}));
+        assertThat(harness.partition()).matches(PartitionImage::unclean);
+        harness.alter(1, harness.inSync(new Integer[] {1, 2, 3}));
+        assertThat(harness.partition()).matches(it -> !it.unclean());
+    }
+
+    @Test
+    void theOnlyReplicaIsNeverInDoubt() {
+        harness.place(1, 1);
+        cutPower();
+        restart(1, false);
+        assertThat(harness.partition()).matches(it -> it.leader() == 1 && !it.isInDoubt());
+    }
+
+    private void loseTheOnlyInSyncReplica() {
+        harness.place(1, 1, 2, 3);
+        harness.alter(1, harness.inSync(1));
+        cutPower();
+        restart(1, false);
+        assertThat(harness.partition()).matches(it -> it.leader() == 1 && it.isInDoubt());
     }
 
     @Test

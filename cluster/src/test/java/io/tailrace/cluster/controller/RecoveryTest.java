@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ImageBuilder;
 import io.tailrace.cluster.metadata.MetadataRecord.BrokerRegistered;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
+import io.tailrace.cluster.metadata.OffsetFloors;
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.List;
 import java.util.Map;
@@ -96,5 +97,19 @@ class RecoveryTest {
         assertThat(after.partition("t", 0).orElseThrow().leaderEpoch()).isGreaterThan(10_000);
         assertThat(after.nextProducerId()).isGreaterThan(1_000_000);
         assertThat(after.version()).isGreaterThan(before.version() + 10_000);
+    }
+
+    @Test
+    void onlyAPartitionThatLosesRecordsSkipsOffsetsAndDoesSoInEachRecovery() {
+        PartitionImage complete = PartitionImage.created(0, List.of(1, 4));
+        ClusterImage lost = Recovery.of(image(PartitionImage.created(0, List.of(1))), SURVIVORS);
+
+        assertThat(List.of(
+                        Recovery.of(image(complete), SURVIVORS),
+                        Recovery.of(image(complete.withIsr(List.of(1))), SURVIVORS),
+                        lost,
+                        Recovery.of(lost, SURVIVORS)))
+                .map(it -> OffsetFloors.of(it, new Uuid(7, 7), 0))
+                .containsExactly(0L, 1_000_000_000_000L, 1_000_000_000_000L, 2_000_000_000_000L);
     }
 }

@@ -193,6 +193,39 @@ final class CrashElectionTest {
     }
 
     @Test
+    void aLostLogWaitsForEveryReplicaWithoutALimit() {
+        elect(OwnLog.LOST, replicas(4, 1, 1, 2));
+        long lateMs = 1_000 * MAX_WAIT_MS;
+
+        assertThat(round(lateMs, longer(2, 3, 5), down(3))).containsExactly(new Effect.KeepWaiting(List.of(3)));
+        assertThat(election.isParked()).isTrue();
+
+        election.step(new Event.ReplicasChanged(replicas(4, 1, 1, 2, 3)), lateMs);
+        assertThat(election.isParked()).isFalse();
+        assertThat(round(lateMs, longer(2, 3, 5), notLonger(3, -1, -1)))
+                .as("its directory is offline")
+                .isEmpty();
+        assertThat(election.awaited()).containsExactly(3);
+        assertThat(round(lateMs, longer(2, 3, 5), longer(3, 3, 9))).containsExactly(new Effect.HandOver(3, 9, false));
+        assertThat(election.awaited()).isEmpty();
+    }
+
+    @Test
+    void aLostLogLeadsIfNoReplicaHasRecords() {
+        elect(OwnLog.LOST, replicas(4, 1, 1, 2, 3));
+        assertThat(round(0, notLonger(2, -1, 0), notLonger(3, -1, 0))).containsExactly(LEAD);
+    }
+
+    @Test
+    void aLostLogHandsOverToTheBestRunningReplicaAfterAnUncleanElection() {
+        elect(OwnLog.LOST, replicas(4, 1, 1, 2));
+        round(MAX_WAIT_MS, longer(2, 3, 5), down(3));
+
+        log = OwnLog.NEW;
+        assertThat(round(MAX_WAIT_MS, longer(2, 3, 5), down(3))).endsWith(new Effect.HandOver(2, 5, false));
+    }
+
+    @Test
     void aCutLogWaitsForANodeThatIsDownUnlessAnotherInSyncReplicaHasResponded() {
         lastInSync = List.of(3);
         elect(OwnLog.CUT, replicas(4, 2, 1, 2));

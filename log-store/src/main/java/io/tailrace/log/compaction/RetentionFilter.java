@@ -18,6 +18,8 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
  *   <li>Aborted data is removed. Markers are removed when {@link TransactionTrail} allows it, after their horizon.
  *   <li>The last batch of each producer stays as a header without records, and so does the last batch of each cleaned
  *       segment. The segment thus still ends where the next one begins; otherwise recovery would take it for torn.
+ *   <li>The first batch of each leader epoch stays as a header too, because followers learn from the batches where
+ *       each epoch begins.
  * </ul>
  */
 final class RetentionFilter {
@@ -37,6 +39,9 @@ final class RetentionFilter {
     private long nextNumber;
 
     private long expiredEnd;
+
+    /** The leader epoch of the previous batch. */
+    private int leaderEpoch = -1;
 
     /** @param segmentEnds the end offsets (exclusive) of the segments that this pass writes */
     RetentionFilter(
@@ -61,6 +66,15 @@ final class RetentionFilter {
      * or no bytes at all.
      */
     ByteBuffer retain(RecordBatchView batch) {
+        boolean startsEpoch = batch.partitionLeaderEpoch() > leaderEpoch;
+        leaderEpoch = batch.partitionLeaderEpoch();
+        ByteBuffer retained = filter(batch);
+        return startsEpoch && !retained.hasRemaining()
+                ? EmptyBatch.of(batch.baseOffset(), batch.lastOffset(), leaderEpoch, batch.maxTimestamp())
+                : retained;
+    }
+
+    private ByteBuffer filter(RecordBatchView batch) {
         long firstNumber = nextNumber;
         nextNumber += batch.recordCount();
         boolean canDiscard = trail.canDiscard(batch);

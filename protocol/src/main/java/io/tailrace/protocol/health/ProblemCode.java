@@ -39,6 +39,10 @@ public enum ProblemCode {
             CRITICAL,
             "Consumers cannot read the damaged records from this node.",
             "Wait for the copy from another replica. If there is none, repair the log."),
+    LOG_LOST(
+            CRITICAL,
+            "Clients can neither write nor read these partitions.",
+            "Start the nodes that are named. To give up their records instead, run tailrace topics elect TOPIC --unclean."),
     CERTIFICATE_EXPIRED(CRITICAL, "New TLS connections fail.", "Replace the certificate's file; the node reloads it."),
     CERTIFICATE_UNUSABLE(CRITICAL, "New TLS connections fail.", "Repair the file that is named; the node reloads it."),
     PARTITIONS_OFFLINE(
@@ -67,6 +71,10 @@ public enum ProblemCode {
             "Requests to the node may time out, and its own problems may be missing here.",
             "Check that the node runs, and the network to its cluster ports."),
     NODE_STOPPED(WARNING, "Other replicas serve its partitions.", "Start the node, or remove it from the cluster."),
+    RECORDS_SET_ASIDE(
+            WARNING,
+            "Consumers do not get these records, although they may have been acknowledged.",
+            "Run tailrace set-aside on that node, to export or discard them."),
     TIERING_FAILING(
             WARNING,
             "Reads of old records may fail, and the disks fill while uploads fail.",

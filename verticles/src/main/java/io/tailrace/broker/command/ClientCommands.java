@@ -61,6 +61,7 @@ public final class ClientCommands {
         commands.put("stop", "Stops the brokers of this installation.");
         commands.put("restore", "Restores a cluster or a topic from the backup.");
         commands.put("recover", "Makes the survivors the cluster, after a majority is lost.");
+        commands.put("set-aside", "Exports or discards records that their leader lacked.");
         commands.put("bench", "Measures a broker, or compares two.");
         commands.put("warm-up", ""); // hidden; only the launcher uses it
         return commands;

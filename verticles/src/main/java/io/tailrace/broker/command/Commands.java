@@ -43,6 +43,7 @@ public final class Commands {
                         call -> RunningBrokers.stop(RunningBrokers.home())));
             case "restore" -> List.of(RestoreCommand.spec());
             case "recover" -> List.of(RecoverCommand.spec());
+            case "set-aside" -> SetAsideCommand.specs();
             case "tiering" -> List.of(StoreListCommand.spec());
             case "bench" -> BenchCommand.specs();
             case "warm-up" ->

@@ -2,8 +2,8 @@
 package io.tailrace.cluster.metadata.codec;
 
 import io.tailrace.cluster.metadata.PartitionImage;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Encodes a partition for {@link MetadataRecordCodec} (the {@code partition} rule of its grammar). Fields that still
@@ -13,7 +13,8 @@ import java.util.stream.Stream;
  * cannot read a record that has it set.
  *
  * <p>A handover is stored as a node id that cannot exist, at the end of the last known ELR. Earlier releases read such a
- * record, and drop the id when they next compute that list. So a handover does not rule out a downgrade.
+ * record, and drop the id when they next compute that list. So a handover does not rule out a downgrade. An unclean
+ * election is stored in the same way.
  */
 final class PartitionCodec {
 
@@ -27,14 +28,12 @@ final class PartitionCodec {
     private static final int LATE = 0x80;
 
     private static final int HANDOVER_MARK = -1;
+    private static final int UNCLEAN_MARK = -2;
 
     private PartitionCodec() {}
 
     static void write(PartitionImage it, ByteWriter out) {
-        List<Integer> lastKnownElr = it.handingOver()
-                ? Stream.concat(it.lastKnownElr().stream(), Stream.of(HANDOVER_MARK))
-                        .toList()
-                : it.lastKnownElr();
+        List<Integer> lastKnownElr = withMarks(it);
         int flags = (it.isr().equals(it.replicas()) ? 0 : ISR)
                 | (it.elr().isEmpty() ? 0 : ELR)
                 | (lastKnownElr.isEmpty() ? 0 : LAST_KNOWN_ELR)
@@ -73,14 +72,15 @@ final class PartitionCodec {
         int leaderEpoch = epochs ? (int) in.uvarint() : 0;
         int partitionEpoch = epochs ? (int) in.uvarint() : 0;
         boolean handingOver = lastKnownElr.contains(HANDOVER_MARK);
+        boolean unclean = lastKnownElr.contains(UNCLEAN_MARK);
         return new PartitionImage(
                 index,
                 replicas,
                 isr,
                 elr,
-                handingOver
+                handingOver || unclean
                         ? lastKnownElr.stream()
-                                .filter(it -> it != HANDOVER_MARK)
+                                .filter(it -> it != HANDOVER_MARK && it != UNCLEAN_MARK)
                                 .toList()
                         : lastKnownElr,
                 adding,
@@ -89,7 +89,19 @@ final class PartitionCodec {
                 leaderEpoch,
                 partitionEpoch,
                 readIf(flags & LATE, in),
-                handingOver);
+                handingOver,
+                unclean);
+    }
+
+    private static List<Integer> withMarks(PartitionImage it) {
+        List<Integer> marked = new ArrayList<>(it.lastKnownElr());
+        if (it.unclean()) {
+            marked.add(UNCLEAN_MARK);
+        }
+        if (it.handingOver()) {
+            marked.add(HANDOVER_MARK);
+        }
+        return marked;
     }
 
     private static int firstOf(List<Integer> replicas) {

@@ -200,6 +200,22 @@ final class DiskDamage {
         cluster.oracle.onRemovedDirectory(victim, directory.getFileName().toString());
     }
 
+    /** The node must be down. */
+    void emptyDiskIfSpare() {
+        if (cluster.oracle.canSpareDiskOf(victim)) {
+            emptyDisk();
+        }
+    }
+
+    /** The node must be down. */
+    void emptyDisk() {
+        List<Path> directories = new ArrayList<>();
+        addDirectories(Host.LOG_DIRECTORY, directories);
+        directories.forEach(directory -> files(directory).forEach(disk()::delete));
+        directories.subList(1, directories.size()).reversed().forEach(this::remove);
+        victim.forgetBrokerEpoch();
+    }
+
     /** Removes the oldest segments of each partition of a topic, as an operator with a full disk might. The node must be down. */
     void removeOldestSegments() {
         for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {

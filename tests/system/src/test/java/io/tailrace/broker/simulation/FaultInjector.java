@@ -66,7 +66,7 @@ final class FaultInjector {
     private boolean isPossible(SimFault fault, Host host) {
         return switch (fault) {
             case KILL, POWER_CUT -> host.isUp() && (cluster.plan.syncs() != Plan.Syncs.NEVER || isCalm());
-            case RESTART, PAUSE, REMOVED_FILE, REMOVED_SEGMENTS -> host.isServing();
+            case RESTART, PAUSE, REMOVED_FILE, REMOVED_SEGMENTS, LOST_DISK -> host.isServing();
             case SCALING ->
                 scaling.isComplete()
                         && (cluster.hasUnusedId() || cluster.hosts().size() > Plan.MIN_NODES);
@@ -119,6 +119,7 @@ final class FaultInjector {
             case CHANGED_BIT -> changeBits(host);
             case REMOVED_FILE -> whileDown(host, cluster.diskDamage::removeAnyFile, durationMs);
             case REMOVED_SEGMENTS -> whileDown(host, cluster.diskDamage::removeOldestSegments, durationMs);
+            case LOST_DISK -> whileDown(host, cluster.diskDamage::emptyDiskIfSpare, durationMs);
             case FLAKY_STORE, SLOW_STORE, STORE_OUTAGE, EMPTIED_STORE ->
                 cluster.storeFaults.disturb(fault, 1 + random.nextInt(MAX_STORE_FAULT_MS));
             case DAMAGED_OBJECT -> after(0, cluster.storeFaults::damageObject);

@@ -28,6 +28,10 @@ public enum Mistake {
     SHRINK_BEFORE_COMMIT,
     /** KIP-966: the controller takes each shutdown for a clean one. */
     CRASH_TAKEN_FOR_CLEAN_STOP,
+    /** A replica with an empty disk leads when the others have been away for 20 seconds. */
+    LEADERSHIP_WITH_A_LOST_LOG,
+    /** A leader trusts the start of an epoch that it has copied after a gap. */
+    TRUSTED_EPOCH_AFTER_A_GAP,
     /** A restarted node leads in the epoch of its earlier process. */
     LEADERSHIP_BEFORE_REGISTRATION,
     /** A node that replays the metadata log deletes a log because of an old image. */

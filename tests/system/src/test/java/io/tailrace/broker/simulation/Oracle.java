@@ -16,7 +16,6 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
  * Checks the invariants of replication inside the nodes, at each election, commit, truncation and deletion. It notices a
@@ -142,6 +141,13 @@ final class Oracle {
         return offset >= partition(name).committedEnd && eligible(image(name)).equals(List.of(host.id()));
     }
 
+    /** Returns true if each committed record is also on another disk than this host's. */
+    boolean canSpareDiskOf(Host host) {
+        return cluster.plan.minInSync() > 1
+                || cluster.partitions().stream()
+                        .noneMatch(it -> eligible(image(it)).equals(List.of(host.id())));
+    }
+
     void onFailedRecovery(LogFailure failure) {
         cluster.count("failed recoveries: " + failure.cause().kind());
     }
@@ -171,7 +177,7 @@ final class Oracle {
         Partition partition = partition(name);
         long endOffset = Math.min(highWatermark, partition.committedEnd);
         require(
-                partition.matches(log, endOffset) || matchesAcrossGap(partition, log, endOffset),
+                partition.matches(log, endOffset),
                 () -> "DIVERGENT_COMMIT: node " + caller().host() + " has other records of " + name + " below "
                         + highWatermark + " than were committed");
         if (highWatermark > partition.committedEnd) {
@@ -182,33 +188,6 @@ final class Oracle {
             checkDisks(name, partition);
             checkEligibleReplicas(name);
         }
-    }
-
-    /**
-     * Returns true if the record before the offset was compacted away, and every batch up to the first one after that gap
-     * is a committed one. A follower learns epochs from batches, so it does not know those of a gap that it has copied.
-     * Its high watermark can lie there, because a restarted leader begins with an old one.
-     */
-    private boolean matchesAcrossGap(Partition partition, PartitionLog log, long endOffset) {
-        if (!log.config().compaction().compacts()) {
-            return false;
-        }
-        Host host = cluster.host(caller().host()).orElseThrow();
-        for (RecordBatch batch :
-                ReplicaFiles.batches(host, log.topicPartition()).values()) {
-            if (batch.nextOffset() > partition.committedEnd
-                    || batch.partitionLeaderEpoch()
-                            != partition
-                                    .committedEpochs
-                                    .floorEntry(batch.lastOffset())
-                                    .getValue()) {
-                return false;
-            }
-            if (batch.nextOffset() >= endOffset) {
-                return batch.baseOffset() >= endOffset && partition.matches(log, batch.nextOffset());
-            }
-        }
-        return false;
     }
 
     private void commit(Partition partition, PartitionLog log, long highWatermark) {

@@ -85,6 +85,16 @@ public final class PlantedMistakes {
         return planted == Mistake.ACKNOWLEDGEMENT_BEFORE_SYNC ? log.logEndOffset() : log.durableEndOffset();
     }
 
+    @Alters(value = "PartitionImage.isInDoubt", in = "LogComparisons")
+    public static boolean isInDoubt(boolean isInDoubt) {
+        return isInDoubt && planted != Mistake.LEADERSHIP_WITH_A_LOST_LOG;
+    }
+
+    @Alters("ComparedLogs.endsInUnknownEpoch")
+    public static boolean endsInUnknownEpoch(boolean isUnknown) {
+        return isUnknown && planted != Mistake.TRUSTED_EPOCH_AFTER_A_GAP;
+    }
+
     @Replaces(value = Set.class, in = "MarkerWriter")
     public static boolean isEmpty(Set<?> remainingPartitions) {
         return planted == Mistake.LOST_TRANSACTION_MARKER || remainingPartitions.isEmpty();

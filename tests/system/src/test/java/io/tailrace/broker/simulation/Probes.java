@@ -11,6 +11,7 @@ import io.tailrace.cluster.replication.FollowerEffect;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
+import io.tailrace.log.SetAside;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.journal.JournalPolicy;
 import io.vertx.core.Vertx;
@@ -71,6 +72,13 @@ public final class Probes {
         long endOffset = log.truncateTo(offset);
         oracle.onTruncation(log);
         return endOffset;
+    }
+
+    /** No run has an unclean election, so no leader may lack committed records. */
+    @Replaces(value = PartitionLog.class, in = "Followers")
+    public static SetAside setAsideFrom(PartitionLog log, long offset) {
+        oracle.require(false, () -> "LOST_COMMIT: " + log + " is set aside from offset " + offset);
+        return log.setAsideFrom(offset);
     }
 
     @Replaces(value = FollowerEffect.Truncate.class, in = "Followers")

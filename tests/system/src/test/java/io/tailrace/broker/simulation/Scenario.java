@@ -40,6 +40,12 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         LOST_LOGS,
         /** As {@link #LOST_LOGS}, and the other nodes have registered but are still fenced when that one is elected. */
         SLOW_PEERS,
+        /** A leader returns with an empty disk while its only follower is stopped. */
+        EMPTY_LEADER,
+        /** A replica with uncommitted records returns to a leader that has copied those offsets after their compaction. */
+        COMPACTED_EPOCH_START,
+        /** As {@link #COMPACTED_EPOCH_START}, and compaction keeps no header there, as before 0.7.0. */
+        HIDDEN_EPOCH_START,
         /** A node starts with a damaged transaction marker that its producer snapshots do not cover. */
         DAMAGED_MARKER,
         /** The group coordinators get markers of a fenced producer. There is no other fault. */
@@ -116,6 +122,8 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
                     COORDINATOR_WITHOUT_PROOF,
                     SHARE_WITHOUT_PROOF,
                     EPOCH_END_WITHOUT_PROOF -> new Scenario(Kind.REPLACED_LEADER, seed, 0, mistake);
+            case LEADERSHIP_WITH_A_LOST_LOG -> new Scenario(Kind.EMPTY_LEADER, seed, 0, mistake);
+            case TRUSTED_EPOCH_AFTER_A_GAP -> new Scenario(Kind.HIDDEN_EPOCH_START, seed, 0, mistake);
             case FENCING_ERROR_FOR_ALL -> new Scenario(Kind.FENCED_MARKERS, seed, 5_000, mistake);
             case MARKERS_LEFT_TO_AN_OLD_EPOCH -> new Scenario(Kind.EPOCH_DURING_MARKERS, seed, 15_000, mistake);
             case UNNOTICED_ELECTION -> new Scenario(Kind.AIMED_FAULTS, seed, 10_000, mistake);

@@ -50,10 +50,16 @@ enum SimFault {
     /** A store loses all objects. The operator brings those of tiered topics back. */
     EMPTIED_STORE,
     /** An object is removed, or a bit in it changes. */
-    DAMAGED_OBJECT;
+    DAMAGED_OBJECT,
+    /** A node returns with an empty log directory, unless that had the only copy of a committed record. */
+    LOST_DISK;
 
     boolean damagesFiles() {
-        return this == CORRUPTION || this == CHANGED_BIT || this == REMOVED_FILE || this == REMOVED_SEGMENTS;
+        return this == CORRUPTION
+                || this == CHANGED_BIT
+                || this == REMOVED_FILE
+                || this == REMOVED_SEGMENTS
+                || this == LOST_DISK;
     }
 
     boolean appliesTo(Set<Feature> features) {
@@ -67,7 +73,7 @@ enum SimFault {
     /** Returns true if a topic with these settings must lose nothing through this fault. */
     boolean isSurvivable(Plan.Syncs syncs, int minInSync) {
         return switch (this) {
-            case POWER_CUT_OF_ALL, RESTART_OF_ALL -> syncs != Plan.Syncs.NEVER;
+            case POWER_CUT_OF_ALL, RESTART_OF_ALL, LOST_DISK -> syncs != Plan.Syncs.NEVER;
             default -> !damagesFiles() || (syncs == Plan.Syncs.ALWAYS && minInSync > 1);
         };
     }

@@ -82,6 +82,9 @@ public final class Simulation {
             case FAULTS, AIMED_FAULTS -> injectFaults(scenario.durationMs());
             case OVERLOAD -> overload(scenario.durationMs());
             case DAMAGED_TAIL, LOST_LOGS, SLOW_PEERS -> damageTheLastToReturn(scenario);
+            case EMPTY_LEADER -> new ReturningReplicas(cluster, operator, this::await).emptyTheLeader();
+            case COMPACTED_EPOCH_START, HIDDEN_EPOCH_START ->
+                new ReturningReplicas(cluster, operator, this::await).compactAnEpochStart();
             case DAMAGED_MARKER -> damageMarker(scenario.durationMs());
             case FENCED_MARKERS -> sendFencedMarkers(scenario.durationMs());
             case EPOCH_DURING_MARKERS -> Situations.inject(scenario.durationMs());

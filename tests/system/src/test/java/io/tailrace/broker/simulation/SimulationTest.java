@@ -137,6 +137,15 @@ class SimulationTest {
     }
 
     @ParameterizedTest
+    @EnumSource(names = {"EMPTY_LEADER", "COMPACTED_EPOCH_START", "HIDDEN_EPOCH_START"})
+    @Tag("cluster")
+    void aReturningReplicaKeepsExactlyTheCommittedRecords(Scenario.Kind kind) {
+        Report report = SIMULATOR.run(new Scenario(kind, 1, 0, Mistake.NONE), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+    }
+
+    @ParameterizedTest
     @EnumSource(names = {"DAMAGED_TAIL", "LOST_LOGS", "SLOW_PEERS"})
     @Tag("cluster")
     void aDamagedReplicaThatReturnsLastHandsOverToACompleteOne(Scenario.Kind kind) {

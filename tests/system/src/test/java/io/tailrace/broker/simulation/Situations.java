@@ -72,6 +72,12 @@ public final class Situations {
         return limitBytes;
     }
 
+    /** Makes compaction overlook the start of each epoch. */
+    @Alters(value = "RecordBatchView.partitionLeaderEpoch", in = "RetentionFilter")
+    public static int onCompactedEpoch(int epoch) {
+        return cluster.plan.scenario().kind() == Scenario.Kind.HIDDEN_EPOCH_START ? -1 : epoch;
+    }
+
     /** Holds the markers up, and meanwhile gives their coordinator a new epoch by taking a replica away. */
     @Alters(value = "Endings.end", lastArgument = true)
     public static Transaction onMarkersBegun(Transaction transaction) {

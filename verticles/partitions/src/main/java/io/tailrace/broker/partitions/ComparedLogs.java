@@ -4,6 +4,9 @@ package io.tailrace.broker.partitions;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.ShardSplit;
 import io.tailrace.cluster.bus.CompareLogs;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.MissingSegments;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
 import io.vertx.core.Future;
@@ -87,6 +90,37 @@ final class ComparedLogs {
         } catch (StorageException offline) {
             return CompareLogs.Result.NOT_LONGER;
         }
+    }
+
+    /**
+     * Returns true if this leader cannot tell whether a follower has diverged, so that it must be copied again.
+     *
+     * <p>Releases before 0.7.0 compacted the first batches of an epoch away. A replica that has copied such a gap begins
+     * the epoch only after it, so the follower's records in the gap may be uncommitted ones of the epoch before. A
+     * follower that ends inside the gap notices it by itself; one that ends exactly at the epoch's start does not.
+     */
+    static boolean endsInUnknownEpoch(HostedPartition partition, Read.Part part, Read request) {
+        PartitionLog log = partition.log();
+        long last = part.fetchOffset() - 1;
+        return request.follower() != null
+                && partition.isCompacted()
+                && last >= log.logStartOffset()
+                && part.fetchOffset() < log.logEndOffset()
+                && !partition.coverage().hasAllDeletionsFrom(last)
+                && !partition.isCorrupt()
+                && !partition.leader().isInSync(request.follower().nodeId())
+                && log.epochEnd(part.lastFetchedEpoch()).endOffset() == part.fetchOffset()
+                && isCompactedAway(log, last);
+    }
+
+    private static boolean isCompactedAway(PartitionLog log, long offset) {
+        if (!(log.read(offset, 1, Long.MAX_VALUE, true) instanceof LogRead.Records next)) {
+            return false;
+        }
+        next.release();
+        return next.baseOffset() > offset
+                && log.isInOrderAt(offset)
+                && MissingSegments.holeEnd(log, offset) == MissingSegments.NONE;
     }
 
     /** Returns true if the intact part of the log has a record at this offset, written in this leader epoch. */

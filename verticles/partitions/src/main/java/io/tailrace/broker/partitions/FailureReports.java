@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest.FailedReplica;
 import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
 import io.tailrace.log.PartitionLog;
+import io.tailrace.log.SetAside;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Context;
@@ -45,6 +46,7 @@ final class FailureReports {
     private boolean inFlight;
     private volatile Set<TopicPartition> corrupt = Set.of();
     private volatile Map<Path, StorageException> offline = Map.of();
+    private volatile List<SetAside> setAside = List.of();
 
     FailureReports(Context shard, ControllerClient controller, int nodeId, Runnable onCorruption) {
         this.onCorruption = onCorruption;
@@ -63,8 +65,18 @@ final class FailureReports {
         return offline;
     }
 
+    /** Returns the records that were set aside at the last check. Any thread may call this. */
+    List<SetAside> setAside() {
+        return setAside;
+    }
+
     /** Checks for failed replicas, and reports them if there are any. */
     void check(HostedPartitions partitions) {
+        try {
+            setAside = partitions.shardLog().listSetAside();
+        } catch (StorageException failed) {
+            LOG.warn("cannot list the records that are set aside: {}", failed.getMessage());
+        }
         offline = partitions.shardLog().directoryFailures();
         long nowMs = SteadyClock.nowMs();
         long brokerEpoch = partitions.brokerEpoch();

@@ -15,6 +15,8 @@ import io.tailrace.cluster.replication.FollowerReplica;
 import io.tailrace.cluster.replication.FollowerWindow;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;
+import io.tailrace.log.PartitionLog;
+import io.tailrace.log.SetAside;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.producer.TransactionTerms;
@@ -181,8 +183,14 @@ final class Followers {
             Errors refused = Errors.NONE;
             for (FollowerEffect effect : follower.step(event, nowMs)) {
                 switch (effect) {
-                    case FollowerEffect.Truncate it -> truncate(partition, it);
-                    case FollowerEffect.RestartAt it -> restart(partition, it);
+                    case FollowerEffect.Truncate it -> {
+                        setAsideIfCommitted(partition, event, it.offset());
+                        truncate(partition, it);
+                    }
+                    case FollowerEffect.RestartAt it -> {
+                        setAsideIfCommitted(partition, event, it.offset());
+                        restart(partition, it);
+                    }
                     case FollowerEffect.Append it -> refused = append(partition, nowMs);
                     case FollowerEffect.Sync it -> touched.add(partition, 0);
                     case FollowerEffect.AdvanceHighWatermark it ->
@@ -213,6 +221,24 @@ final class Followers {
             if (!partition.log().isOnline() || !(partition.isCopying() || follower.owesSync())) {
                 window.forget(follower);
             }
+        }
+    }
+
+    /** Asks the log for the high watermark, because the machine has lowered its own, also in an attempt that failed. */
+    private static void setAsideIfCommitted(HostedPartition partition, FollowerEvent cause, long offset) {
+        PartitionLog log = partition.log();
+        long from = Math.max(offset, log.logStartOffset());
+        long last = log.logEndOffset() - 1;
+        if (cause instanceof FollowerEvent.Answered it
+                && partition.coverage().mustSetAside(it.answer(), from, log.committedOffset())) {
+            SetAside kept = log.setAsideFrom(from);
+            LOG.warn(
+                    "{}: the leader lacks the records at offsets {} to {}, which may be committed. They are set aside in {};"
+                            + " run tailrace set-aside to export or discard them",
+                    log.topicPartition(),
+                    from,
+                    last,
+                    kept.directory());
         }
     }
 

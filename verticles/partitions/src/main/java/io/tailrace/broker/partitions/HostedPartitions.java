@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.machine.MachineRunner;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.OffsetFloors;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
@@ -170,7 +171,8 @@ final class HostedPartitions {
     private @Nullable HostedPartition find(PartitionKey key, boolean toWrite, long nowMs) {
         HostedPartition hosted = byKey.get(key);
         if (hosted == null) {
-            runner.feed(new RoleEvent.Wanted(id(key), toWrite || remoteLog(key) != null), nowMs);
+            runner.feed(
+                    new RoleEvent.Wanted(id(key), toWrite || remoteLog(key) != null || offsetFloor(key) > 0), nowMs);
             hosted = byKey.get(key);
         }
         return hosted;
@@ -604,9 +606,22 @@ final class HostedPartitions {
         TieredLogs.continueRemoteLog(hosted);
         if (!hosted.isMirrored()) {
             log.startEpoch(replicas.leaderEpoch());
+            long floor = offsetFloor(hosted.key());
+            if (log.logEndOffset() < floor) {
+                LOG.info(
+                        "{}: the recovery may have lost records from offset {} on, so new records begin at {}",
+                        log.topicPartition(),
+                        log.logEndOffset(),
+                        floor);
+                log.skipTo(floor, replicas.leaderEpoch(), nowMs);
+            }
         }
         leaders.step(hosted, new LeaderEvent.Elected<>(replicas, log.logEndOffset(), log.durableEndOffset()), nowMs);
         lastElectionMs = nowMs;
+    }
+
+    private long offsetFloor(PartitionKey key) {
+        return OffsetFloors.of(roles.image(), key.topicId(), key.partition());
     }
 
     /** Returns when this shard last became the leader of a partition. */

@@ -28,6 +28,7 @@ import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.internal.ContextInternal;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,8 +36,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,6 +82,9 @@ final class LogComparisons {
 
     /** The nodes whose last request has timed out. While they are fenced, they hold up further rounds only briefly. */
     private final Set<Integer> silent = new HashSet<>();
+
+    /** See {@link #lostLogs}. */
+    private final Map<TopicPartition, List<Integer>> lostLogs = new ConcurrentHashMap<>();
 
     private boolean isRunning;
     private boolean isClosed;
@@ -134,7 +140,13 @@ final class LogComparisons {
             return false;
         }
         election.step(new Event.ReplicasChanged(replicas));
+        schedule(1);
         return true;
+    }
+
+    /** Returns the partitions whose log is lost here, with the nodes for which each waits. Any thread may call this. */
+    Map<TopicPartition, List<Integer>> lostLogs() {
+        return Collections.unmodifiableMap(lostLogs);
     }
 
     boolean isComparing(HostedPartition partition) {
@@ -143,7 +155,9 @@ final class LogComparisons {
 
     /** Cancels the log comparison of a partition, because this node is no longer its elected leader. */
     void cancel(HostedPartition partition) {
-        elections.remove(partition);
+        if (elections.remove(partition) != null) {
+            lostLogs.remove(partition.key().topicPartition());
+        }
     }
 
     void close() {
@@ -156,6 +170,11 @@ final class LogComparisons {
         }
         if (partition.coverage().lacksRecords()) {
             return OwnLog.INCOMPLETE;
+        }
+        if (partition.image().isInDoubt()
+                && partition.log().isOnline()
+                && partition.log().logEndOffset() == 0) {
+            return OwnLog.LOST;
         }
         if (partition.hasNewLog()) {
             return OwnLog.NEW;
@@ -171,7 +190,14 @@ final class LogComparisons {
     }
 
     private void runRound() {
-        List<Election> round = elections.values().stream().limit(MAX_PARTITIONS).toList();
+        List<Election> round = elections.values().stream()
+                .filter(it -> !it.machine.isParked())
+                .limit(MAX_PARTITIONS)
+                .toList();
+        if (round.isEmpty()) {
+            isRunning = false;
+            return;
+        }
         // move to the end of the queue
         round.forEach(election -> elections.put(election.partition, elections.remove(election.partition)));
         compare(round)
@@ -183,7 +209,7 @@ final class LogComparisons {
                                 "cannot hand partitions over to replicas with longer logs yet, retrying", done.cause());
                     }
                     isRunning = false;
-                    schedule(elections.size() > MAX_PARTITIONS ? 1 : RETRY_MS);
+                    schedule(round.size() == MAX_PARTITIONS ? 1 : RETRY_MS);
                 });
     }
 
@@ -219,6 +245,10 @@ final class LogComparisons {
                 for (Election election : compared) {
                     election.step(new Event.RoundEnded(ownLog(election.partition)))
                             .forEach(effect -> perform(election, effect));
+                    List<Integer> awaited = election.machine.awaited();
+                    lostLogs.compute(
+                            election.partition.key().topicPartition(),
+                            (name, old) -> awaited.isEmpty() ? null : awaited);
                 }
                 afterRound.run();
             }
@@ -313,6 +343,15 @@ final class LogComparisons {
                         "{}: no longer waiting for replicas that are fenced or do not respond: {}",
                         log.topicPartition(),
                         it.comparisons());
+            case Effect.KeepWaiting it
+            when ownLog(election.partition) == OwnLog.LOST ->
+                LOG.warn(
+                        "{}: the log is lost here. The partition waits for nodes {}, which may have its records."
+                                + " If they will not return, run: tailrace topics elect {}:{} --unclean",
+                        log.topicPartition(),
+                        it.nodes(),
+                        log.topicPartition().topic(),
+                        log.topicPartition().partition());
             case Effect.KeepWaiting it ->
                 LOG.error(
                         "{}: segments were removed from the log here. The partition waits for nodes {}, which should have"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.partitions;
 
+import io.tailrace.log.SetAside;
 import io.tailrace.log.disk.StorageException;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
@@ -8,6 +9,7 @@ import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.VerticleBase;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
@@ -48,6 +50,15 @@ public final class PartitionLogVerticle extends VerticleBase {
     /** Returns the partitions whose logs are known to be corrupt. Any thread may call this after the start. */
     public Set<TopicPartition> corruptLogs() {
         return shard.corruptLogs();
+    }
+
+    /** Returns the partitions whose log is lost here, with the nodes for which each waits. Any thread may call this. */
+    public Map<TopicPartition, List<Integer>> lostLogs() {
+        return shard.lostLogs();
+    }
+
+    List<SetAside> setAside() {
+        return shard.setAside();
     }
 
     /** Returns the log directories that this shard has taken offline. Any thread may call this. */

@@ -157,7 +157,7 @@ final class PartitionReader {
                 return new ReadVerdict.Diverged(new Read.Divergence(end.epoch(), end.endOffset()));
             }
         }
-        if (part.fetchOffset() < log.logStartOffset()) {
+        if (part.fetchOffset() < log.logStartOffset() || ComparedLogs.endsInUnknownEpoch(partition, part, request)) {
             return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
         }
         if (partition.isMirrored() && request.follower() == null && part.fetchOffset() > log.logEndOffset()) {
@@ -361,10 +361,12 @@ final class PartitionReader {
     }
 
     private static Read.Result refused(HostedPartition partition, Read.Part part, Read request, Errors error) {
+        boolean isRecopy =
+                error == Errors.OFFSET_OUT_OF_RANGE && ComparedLogs.endsInUnknownEpoch(partition, part, request);
         return new Read.Result(
                 error,
                 LogRead.Records.empty(part.fetchOffset()),
-                partition.leader().highWatermark(),
+                isRecopy ? -1 : partition.leader().highWatermark(), // see FetchAnswer.isRecopy
                 -1,
                 partition.coverage().startOffset(request.follower() != null),
                 null,

@@ -39,6 +39,7 @@ import io.tailrace.cluster.replication.FollowerWindow;
 import io.tailrace.cluster.replication.ReplicaSet;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogConfig;
+import io.tailrace.log.SetAside;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.time.SteadyClock;
@@ -208,6 +209,14 @@ final class Shard implements ReadPipeline.Host {
     /** Returns the partitions whose logs are known to be corrupt. Any thread may call this. */
     Set<TopicPartition> corruptLogs() {
         return failures.corrupt();
+    }
+
+    Map<TopicPartition, List<Integer>> lostLogs() {
+        return comparisons.lostLogs();
+    }
+
+    List<SetAside> setAside() {
+        return failures.setAside();
     }
 
     Map<Path, StorageException> offlineDirectories() {
