@@ -13,15 +13,21 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,6 +53,7 @@ final class RecoveryIT {
             ledger.write();
             awaitThreeInSync();
 
+            readALogOnTheOtherNodes();
             lose(2, 3);
             start(2, 3);
             cluster.eventually(() -> assertThat(cluster.printed(1))
@@ -61,6 +68,7 @@ final class RecoveryIT {
             awaitThreeInSync();
             ledger.write();
             ledger.assertComplete();
+            assertThatGroupsGetAllNewRecords();
 
             lose(3);
             List.of(1, 2).forEach(cluster::kill);
@@ -130,6 +138,38 @@ final class RecoveryIT {
         }
     }
 
+    /** The groups commit without a leader epoch, so their clients cannot notice that the log has begun again. */
+    private void readALogOnTheOtherNodes() throws Exception {
+        TopicPartition lost = new TopicPartition("lost", 0);
+        try (Admin admin = cluster.admin()) {
+            StockClients.createTopics(admin, new NewTopic("lost", Map.of(0, List.of(2, 3))));
+            cluster.clients().produce(50, it -> new ProducerRecord<>("lost", "old"));
+            cluster.eventually(() -> {
+                admin.alterConsumerGroupOffsets("readers", Map.of(lost, new OffsetAndMetadata(50)))
+                        .all()
+                        .get();
+                admin.alterShareGroupOffsets("workers", Map.of(lost, 50L)).all().get();
+            });
+        }
+    }
+
+    private void assertThatGroupsGetAllNewRecords() {
+        cluster.clients().produce(80, it -> new ProducerRecord<>("lost", "new"));
+        Map<String, Object> shared = Map.of("bootstrap.servers", cluster.bootstrap(), "group.id", "workers");
+        try (var reader = cluster.clients().stringConsumer("group.id", "readers", "auto.offset.reset", "none");
+                var worker = new KafkaShareConsumer<>(shared, new StringDeserializer(), new StringDeserializer())) {
+            reader.assign(List.of(new TopicPartition("lost", 0)));
+            worker.subscribe(List.of("lost"));
+            Set<Long> read = new HashSet<>();
+            Set<Long> worked = new HashSet<>();
+            cluster.eventually(() -> {
+                reader.poll(Duration.ofMillis(100)).forEach(it -> read.add(it.offset()));
+                worker.poll(Duration.ofMillis(100)).forEach(it -> worked.add(it.offset()));
+                assertThat(read).hasSize(80).isEqualTo(worked);
+            });
+        }
+    }
+
     private void recoverBoth(String order, String number) throws IOException {
         for (int node : List.of(1, 2)) {
             assertThat(recover(node, "--nodes", order, "--confirm", number)).contains("exit 0");
@@ -139,7 +179,14 @@ final class RecoveryIT {
 
     private void start(int... nodes) throws IOException {
         for (int node : nodes) {
-            cluster.start(node, "min.insync.replicas", "2", "offsets.topic.num.partitions", "1");
+            cluster.start(
+                    node,
+                    "min.insync.replicas",
+                    "2",
+                    "offsets.topic.num.partitions",
+                    "1",
+                    "share.coordinator.state.topic.num.partitions",
+                    "1");
         }
     }
 
