@@ -26,6 +26,7 @@ import io.tailrace.broker.nodes.NodeCallVerticle;
 import io.tailrace.broker.nodes.NodeCalls;
 import io.tailrace.broker.partitions.LogDirMoveThrottle;
 import io.tailrace.broker.partitions.LogMemoryShare;
+import io.tailrace.broker.partitions.LossReports;
 import io.tailrace.broker.partitions.OpenFileShare;
 import io.tailrace.broker.partitions.PartitionLogVerticle;
 import io.tailrace.broker.partitions.ShardDependencies;

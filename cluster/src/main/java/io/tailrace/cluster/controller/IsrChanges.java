@@ -86,7 +86,15 @@ final class IsrChanges {
                         new IsrMember(request.nodeId(), request.brokerEpoch()),
                         change.isr().getFirst()),
                 change.late());
+        boolean wasInDoubt = find(change, draft.image()).orElseThrow().isInDoubt();
         Outcome outcome = decide(request.nodeId(), expansion, draft);
+        PartitionImage joined = find(change, draft.image()).orElseThrow();
+        if (wasInDoubt && outcome.isOk() && !joined.isr().containsAll(joined.replicas())) {
+            // The successor was not eligible. If its log has diverged from a third one, that may have committed
+            // records.
+            outcome = draft.emit(new PartitionChanged(
+                    change.topicId(), joined.withUnclean(true).after(joined)));
+        }
         return outcome.isOk() || outcome.error() == Errors.NEW_LEADER_ELECTED
                 ? failures.decide(
                         request.nodeId(), new FailedReplica(change.topicId(), change.partition(), true), draft)

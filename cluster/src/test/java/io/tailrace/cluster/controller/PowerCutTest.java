@@ -81,6 +81,13 @@ final class PowerCutTest {
     }
 
     @Test
+    void theSuccessorOfAReplicaInDoubtIsElectedUncleanly() {
+        loseTheOnlyInSyncReplica();
+        harness.alter(1, harness.inSync(2));
+        assertThat(harness.partition()).matches(it -> it.leader() == 2 && !it.isInDoubt() && it.unclean());
+    }
+
+    @Test
     void theOnlyReplicaIsNeverInDoubt() {
         harness.place(1, 1);
         cutPower();

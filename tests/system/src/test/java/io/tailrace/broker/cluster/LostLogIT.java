@@ -35,12 +35,9 @@ final class LostLogIT {
 
     @Test
     void aPartitionWaitsForItsLastCopyWhichIsSetAsideIfTheOperatorGivesUp() throws Exception {
-        try (ClusterProcesses nodes = new ClusterProcesses(dir, 3);
+        try (ClusterProcesses nodes = ClusterProcesses.serving(dir, 3);
                 Admin admin = nodes.admin(1)) {
             cluster = nodes;
-            for (int node = 1; node <= 3; node++) {
-                cluster.start(node);
-            }
             cluster.eventually(() -> {
                 assertThat(admin.describeCluster().nodes().get()).hasSize(3);
                 assertThat(admin.describeMetadataQuorum().quorumInfo().get().voters())

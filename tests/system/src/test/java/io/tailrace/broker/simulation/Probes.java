@@ -74,10 +74,12 @@ public final class Probes {
         return endOffset;
     }
 
-    /** No run has an unclean election, so no leader may lack committed records. */
+    /** No leader of a run may lack committed records. After an unclean election, a replica cannot know that. */
     @Replaces(value = PartitionLog.class, in = "Followers")
     public static SetAside setAsideFrom(PartitionLog log, long offset) {
-        oracle.require(false, () -> "LOST_COMMIT: " + log + " is set aside from offset " + offset);
+        oracle.require(
+                cluster.imageOf(log.topicPartition()).unclean() && offset >= log.committedOffset(),
+                () -> "LOST_COMMIT: " + log + " is set aside from offset " + offset);
         return log.setAsideFrom(offset);
     }
 
