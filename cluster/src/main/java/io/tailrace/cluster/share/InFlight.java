@@ -34,6 +34,10 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
         return state == DeliveryState.AVAILABLE && untilMs == 0;
     }
 
+    boolean isInBackoff() {
+        return state == DeliveryState.AVAILABLE && untilMs != 0 && untilMs != BLOCKED_BY_KEY;
+    }
+
     /** Returns this range in another state, without a holder. */
     InFlight as(DeliveryState next) {
         return unheld(first, last, next, deliveries);

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.share;
 
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.ToLongFunction;
+import org.apache.kafka.common.protocol.Message;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 /**
  * The persistent state of a {@link SharePartition}.
@@ -34,12 +38,72 @@ public record SavedShare(long startOffset, int doneCount, List<StateBatch> batch
         return new SavedShare(offset, 0, List.of());
     }
 
-    /** A range of records with one state; both offsets are inclusive. */
-    public record StateBatch(long first, long last, DeliveryState state, int deliveries) {
+    /** Returns this state with each due time replaced. Ranges without one stay as they are. */
+    private SavedShare withDueTimes(ToLongFunction<StateBatch> dueMs) {
+        return new SavedShare(
+                startOffset,
+                doneCount,
+                batches.stream()
+                        .map(it -> it.dueMs() == 0
+                                ? it
+                                : new StateBatch(
+                                        it.first(), it.last(), it.state(), it.deliveries(), dueMs.applyAsLong(it)))
+                        .toList());
+    }
 
-        /** @param code Kafka's number of the state */
-        public static StateBatch of(long first, long last, byte code, short deliveries) {
-            return new StateBatch(first, last, DeliveryState.of(code), deliveries);
+    /** Converts the due times from the leader's steady clock to the wall clock. Both arguments are the same instant. */
+    public SavedShare toWallClock(long steadyMs, long wallMs) {
+        return withDueTimes(batch -> batch.dueMs() - steadyMs + wallMs);
+    }
+
+    /**
+     * The reverse of {@link #toWallClock}. No record waits longer than if it were released now, because the writer's
+     * clock may have been ahead, or the group's backoff longer.
+     */
+    public SavedShare toSteadyClock(long steadyMs, long wallMs, ShareLimits limits) {
+        return withDueTimes(batch -> batch.dueMs() <= wallMs
+                ? 0
+                : Math.min(batch.dueMs() - wallMs + steadyMs, limits.pausedUntilMs(batch.deliveries(), steadyMs)));
+    }
+
+    /**
+     * A range of records with one state; both offsets are inclusive.
+     *
+     * @param dueMs when the retry backoff of available records ends, or 0. Kafka's messages have no field for it, so it
+     *     is a tagged field, which other readers skip
+     */
+    public record StateBatch(long first, long last, DeliveryState state, int deliveries, long dueMs) {
+        /** Far above the tags that Kafka assigns. */
+        private static final int DUE_TAG = 10_000;
+
+        public StateBatch(long first, long last, DeliveryState state, int deliveries) {
+            this(first, last, state, deliveries, 0);
+        }
+
+        /**
+         * @param code Kafka's number of the state
+         * @param message Kafka's form of the range, which may have a due time
+         */
+        public static StateBatch of(long first, long last, byte code, short deliveries, Message message) {
+            DeliveryState state = DeliveryState.of(code);
+            long dueMs = 0;
+            for (RawTaggedField field : message.unknownTaggedFields()) {
+                if (state == DeliveryState.AVAILABLE && field.tag() == DUE_TAG && field.size() == Long.BYTES) {
+                    dueMs = Math.max(0, ByteBuffer.wrap(field.data()).getLong());
+                }
+            }
+            return new StateBatch(first, last, state, deliveries, dueMs);
+        }
+
+        /** Adds the due time, if there is one, to Kafka's form of this range. Returns that message. */
+        public <M extends Message> M tag(M message) {
+            if (dueMs != 0) {
+                message.unknownTaggedFields()
+                        .add(new RawTaggedField(
+                                DUE_TAG,
+                                ByteBuffer.allocate(Long.BYTES).putLong(dueMs).array()));
+            }
+            return message;
         }
     }
 }

@@ -41,6 +41,9 @@ public final class SharePartition {
      */
     static final int MAX_RANGES = 20_000;
 
+    /** With a due time, a saved range takes 31 bytes instead of 20. A larger state omits them, so that it still fits. */
+    private static final int MAX_RANGES_WITH_DUE_TIMES = 32_000;
+
     /**
      * Saved ranges can overlap, and the last in this order wins. An accepted or rejected record never becomes available
      * again, even if a late write has a higher delivery count.
@@ -81,10 +84,9 @@ public final class SharePartition {
         long first = Math.max(startOffset, batch.first());
         if (first <= batch.last()) {
             extendTo(batch.last());
-            change(
-                    first,
-                    batch.last(),
-                    range -> InFlight.unheld(range.first(), range.last(), batch.state(), batch.deliveries()));
+            change(first, batch.last(), range -> InFlight.unheld(
+                            range.first(), range.last(), batch.state(), batch.deliveries())
+                    .until(batch.dueMs()));
         }
     }
 
@@ -463,7 +465,8 @@ public final class SharePartition {
             done += range.state().isFinal() ? range.size() : 0;
             if (range.deliveries() > 0 || range.state().isFinal()) {
                 DeliveryState state = range.state() == DeliveryState.ACQUIRED ? DeliveryState.AVAILABLE : range.state();
-                batches.add(new StateBatch(range.first(), range.last(), state, range.deliveries()));
+                long dueMs = range.isInBackoff() && ranges.count() <= MAX_RANGES_WITH_DUE_TIMES ? range.untilMs() : 0;
+                batches.add(new StateBatch(range.first(), range.last(), state, range.deliveries(), dueMs));
             }
         }
         return new SavedShare(startOffset, (int) Math.min(Integer.MAX_VALUE, done), batches);

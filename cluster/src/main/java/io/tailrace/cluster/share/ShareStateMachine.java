@@ -29,7 +29,7 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
     /** The estimated heap size of one share-partition, and of each range of records in it. */
     private static final int SHARE_BYTES = 250;
 
-    private static final int RANGE_BYTES = 44;
+    private static final int RANGE_BYTES = 52;
 
     private final JournaledMap<ShareKey, StoredShare> shares;
 

@@ -54,7 +54,7 @@ public final class ShareStateRecords implements CoordinatorRecordCodec.Types {
                 .setWriteTimestamp(nowMs);
         for (StateBatch batch : stored.saved().batches()) {
             value.stateBatches()
-                    .add(new ShareSnapshotValue.StateBatch()
+                    .add(batch.tag(new ShareSnapshotValue.StateBatch())
                             .setFirstOffset(batch.first())
                             .setLastOffset(batch.last())
                             .setDeliveryState(batch.state().code())
@@ -85,7 +85,7 @@ public final class ShareStateRecords implements CoordinatorRecordCodec.Types {
                         Math.max(0, value.deliveryCompleteCount()),
                         value.stateBatches().stream()
                                 .map(it -> StateBatch.of(
-                                        it.firstOffset(), it.lastOffset(), it.deliveryState(), it.deliveryCount()))
+                                        it.firstOffset(), it.lastOffset(), it.deliveryState(), it.deliveryCount(), it))
                                 .toList()));
     }
 
@@ -95,7 +95,7 @@ public final class ShareStateRecords implements CoordinatorRecordCodec.Types {
                 0,
                 value.stateBatches().stream()
                         .map(it -> StateBatch.of(
-                                it.firstOffset(), it.lastOffset(), it.deliveryState(), it.deliveryCount()))
+                                it.firstOffset(), it.lastOffset(), it.deliveryState(), it.deliveryCount(), it))
                         .toList());
     }
 }

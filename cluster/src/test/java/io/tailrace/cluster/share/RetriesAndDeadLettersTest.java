@@ -3,8 +3,13 @@ package io.tailrace.cluster.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.coordinator.share.generated.ShareSnapshotValue;
 import org.junit.jupiter.api.Test;
 
 /** Retries and dead letters for records that consumers fail to process. */
@@ -126,5 +131,60 @@ class RetriesAndDeadLettersTest {
         assertThat(partition.nextOffset())
                 .as("all paused records were accepted")
                 .isEqualTo(partition.endOffset());
+    }
+
+    /** Releases offset 0 with a backoff of 100 ms at the wall time 1,000,000, and returns what the coordinator reads from its log. */
+    private SavedShare storedBackoff() {
+        acquire(1, PAUSES, 50);
+        StoredShare stored = new StoredShare(0, 0, 0, 0, partition.save());
+        say(0, 0, AcknowledgeType.RELEASE, PAUSES, 50);
+        stored = stored.with(0, stored.updated(partition.save().toWallClock(50, 1_000_000)));
+        return read(ShareStateRecords.codec()
+                .encode(ShareStateRecords.written(new ShareKey("g", Uuid.ONE_UUID, 0), stored, 0))
+                .value());
+    }
+
+    private static SavedShare read(byte[] value) {
+        ByteBuffer bytes = ByteBuffer.wrap(value);
+        short version = bytes.getShort();
+        return ShareStateRecords.read(new ShareSnapshotValue(new ByteBufferAccessor(bytes), version))
+                .saved();
+    }
+
+    @Test
+    void aSuccessorWaitsForTheRestOfTheBackoff() {
+        SavedShare loaded = storedBackoff().toSteadyClock(7_000, 1_000_030, PAUSES);
+        for (boolean byKey : new boolean[] {false, true}) {
+            SharePartition successor = new SharePartition(loaded, byKey);
+            assertThat(successor.acquire("b", 0, LOG, 1, true, PAUSES, 7_000))
+                    .containsExactly(new AcquiredRecords(1, 1, 1));
+            assertThat(successor.nextExpiryMs()).isEqualTo(7_070);
+            successor.expire(PAUSES, 7_070);
+            assertThat(successor.acquire("b", 0, LOG, 1, true, PAUSES, 7_070))
+                    .containsExactly(new AcquiredRecords(0, 0, 2));
+        }
+    }
+
+    @Test
+    void aLoadedBackoffIsNoLongerThanANewOne() {
+        SavedShare stored = storedBackoff();
+        assertThat(new SharePartition(stored.toSteadyClock(7_000, 5, PAUSES)).nextExpiryMs())
+                .as("the clock has stepped back")
+                .isEqualTo(7_100);
+        assertThat(new SharePartition(stored.toSteadyClock(7_000, 1_000_100, PAUSES)).nextOffset())
+                .as("the time has passed")
+                .isZero();
+        assertThat(new SharePartition(stored.toSteadyClock(7_000, 1_000_000, LETTERS)).nextOffset())
+                .as("the group has no backoff any more")
+                .isZero();
+    }
+
+    /** Releases up to 0.6.0 write this form. */
+    @Test
+    void aSnapshotWithoutDueTimesIsRead() {
+        byte[] value = HexFormat.of()
+                .parseHex("0000000000000000000000000000000000000000000300000000000000000000000000000000"
+                        + "02000000000000000300000000000000040000020001000400000000");
+        assertThat(read(value).batches()).containsExactly(new SavedShare.StateBatch(3, 4, DeliveryState.AVAILABLE, 2));
     }
 }

@@ -20,7 +20,9 @@ import io.tailrace.cluster.share.SavedShare;
 import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.cluster.share.ShareLimits;
 import io.tailrace.cluster.share.SharePartition;
+import io.tailrace.cluster.share.ShareStateAnswer;
 import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -90,12 +92,13 @@ final class SharePartitionHost {
         this.leaderEpoch = leaderEpoch;
         this.gate = new Gates(services.bus(), services.metadata()).open(new LeaderClaim(partition, leaderEpoch));
         this.onFailure = onFailure;
-        this.writer = new ShareWriter(
-                services.vertx(),
-                (stateEpoch, changes) -> services.states().write(key, stateEpoch, leaderEpoch, changes),
-                services.flush(),
-                this::fail,
-                this::written);
+        this.writer = new ShareWriter(services.vertx(), this::write, services.flush(), this::fail, this::written);
+    }
+
+    private Future<ShareStateAnswer> write(int stateEpoch, SavedShare changes) {
+        long nowMs = SteadyClock.nowMs();
+        return services.states()
+                .write(key, stateEpoch, leaderEpoch, changes.toWallClock(nowMs, SteadyClock.toSystemMs(nowMs)));
     }
 
     ShareKey key() {
@@ -178,13 +181,16 @@ final class SharePartitionHost {
     }
 
     private void serve(int stateEpoch, SavedShare saved) {
-        SharePartition loaded = new SharePartition(saved, services.isByKey(key.groupId()));
+        long nowMs = SteadyClock.nowMs();
+        SharePartition loaded = new SharePartition(
+                saved.toSteadyClock(nowMs, SteadyClock.toSystemMs(nowMs), limits()), services.isByKey(key.groupId()));
         state = loaded;
         writer.begin(loaded, stateEpoch);
         DeadLetters letters =
                 new DeadLetters(services, key, new LeaderClaim(partition, leaderEpoch), loaded, this::changed);
         deadLetters = letters;
         letters.takeOver(saved);
+        armExpiry();
         wakeWaiting();
     }
 
@@ -281,6 +287,12 @@ final class SharePartitionHost {
             int maxRecords,
             @Nullable Runnable repeat) {
         if (result.logStartOffset() > from) {
+            LOG.warn(
+                    "group={} skips offsets {} to {} of {}: they were deleted before the share group had finished them all",
+                    key.groupId(),
+                    share.startOffset(),
+                    result.logStartOffset() - 1,
+                    partition.topicPartition());
             share.logStartsAt(result.logStartOffset());
         }
         if (repeat != null && result.error() == Errors.NONE && result.records().isEmpty() && from < endOf(result)) {

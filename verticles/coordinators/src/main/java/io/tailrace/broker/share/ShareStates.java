@@ -127,7 +127,8 @@ public final class ShareStates {
                                                     it.firstOffset(),
                                                     it.lastOffset(),
                                                     it.deliveryState(),
-                                                    it.deliveryCount()))
+                                                    it.deliveryCount(),
+                                                    it))
                                             .toList()));
                 }));
     }
@@ -174,7 +175,9 @@ public final class ShareStates {
                                                 .setStartOffset(changes.startOffset())
                                                 .setDeliveryCompleteCount(changes.doneCount())
                                                 .setStateBatches(changes.batches().stream()
-                                                        .map(it -> new WriteShareGroupStateRequestData.StateBatch()
+                                                        .map(it -> it.tag(
+                                                                        new WriteShareGroupStateRequestData
+                                                                                .StateBatch())
                                                                 .setFirstOffset(it.first())
                                                                 .setLastOffset(it.last())
                                                                 .setDeliveryState(it.state()

@@ -60,7 +60,7 @@ public record WriteShareGroupStateApi(ShareStates states, Authorizer authorizer)
                 0,
                 asked.stateBatches().stream()
                         .map(it -> SavedShare.StateBatch.of(
-                                it.firstOffset(), it.lastOffset(), it.deliveryState(), it.deliveryCount()))
+                                it.firstOffset(), it.lastOffset(), it.deliveryState(), it.deliveryCount(), it))
                         .toList());
     }
 
