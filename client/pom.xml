@@ -25,8 +25,9 @@
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>io.smallrye.reactive</groupId><artifactId>mutiny</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- For TolerantJson alone -->
+    <!-- For the JSON formats, which use the Jackson that the application has -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version><optional>true</optional></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson3.version}</version><optional>true</optional></dependency>
     <!-- For ClientMeters alone -->
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version><optional>true</optional></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-micrometer-metrics</artifactId><version>${vertx.version}</version><scope>test</scope></dependency>
@@ -47,7 +48,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- These tests show that the client works without it. The tests in client/tests have it. -->
-          <classpathDependencyExcludes>com.fasterxml.jackson.core:jackson-databind</classpathDependencyExcludes>
+          <classpathDependencyExcludes>com.fasterxml.jackson.core:jackson-databind,tools.jackson.core:jackson-databind,tools.jackson.core:jackson-core</classpathDependencyExcludes>
         </configuration>
       </plugin>
     </plugins>

@@ -15,8 +15,6 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.ArrayType;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.IOException;
-import java.math.BigInteger;
-import java.util.Set;
 
 /**
  * Rejects a fraction where an integer is expected. Jackson either reads 2.7 as 2 or rejects 2.0 too, which producers in
@@ -25,20 +23,6 @@ import java.util.Set;
 final class JsonIntegers extends DelegatingDeserializer {
 
     private static final long serialVersionUID = 1;
-
-    private static final Set<Class<?>> TYPES = Set.of(
-            byte.class,
-            Byte.class,
-            short.class,
-            Short.class,
-            int.class,
-            Integer.class,
-            long.class,
-            Long.class,
-            BigInteger.class,
-            short[].class,
-            int[].class,
-            long[].class);
 
     private JsonIntegers(JsonDeserializer<?> standard) {
         super(standard);
@@ -49,7 +33,7 @@ final class JsonIntegers extends DelegatingDeserializer {
             @Override
             public JsonDeserializer<?> modifyDeserializer(
                     DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> found) {
-                return TYPES.contains(bean.getBeanClass()) && ClassUtil.isJacksonStdImpl(found)
+                return RecordFormat.INTEGER_TYPES.contains(bean.getBeanClass()) && ClassUtil.isJacksonStdImpl(found)
                         ? new JsonIntegers(found)
                         : found;
             }

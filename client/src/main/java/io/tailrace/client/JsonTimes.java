@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
@@ -16,6 +17,7 @@ import com.fasterxml.jackson.databind.ser.impl.UnsupportedTypeSerializer;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
@@ -48,12 +50,35 @@ final class JsonTimes {
         times.add(YearMonth.class, YearMonth::toString, YearMonth::parse);
         times.add(Duration.class, Duration::toString, Duration::parse);
         times.add(Period.class, Period::toString, Period::parse);
+        times.addKey(Instant.class, Instant::parse);
         return times.module;
     }
 
-    private <T> void add(Class<T> type, Function<T, String> format, Function<String, T> parse) {
-        DeserializationContext reading = ((DefaultDeserializationContext) probe.getDeserializationContext())
+    private DeserializationContext reading() {
+        return ((DefaultDeserializationContext) probe.getDeserializationContext())
                 .createDummyInstance(probe.getDeserializationConfig());
+    }
+
+    /** Jackson writes the keys of a map with {@code toString}, but has no default for reading them. */
+    private <T> void addKey(Class<T> type, Function<String, T> parse) {
+        try {
+            reading().findKeyDeserializer(probe.constructType(type), null);
+        } catch (JsonMappingException missing) {
+            module.addKeyDeserializer(type, new KeyDeserializer() {
+                @Override
+                public Object deserializeKey(String key, DeserializationContext context) throws IOException {
+                    try {
+                        return parse.apply(key);
+                    } catch (DateTimeException invalid) {
+                        throw context.weirdKeyException(type, key, "it is not valid ISO 8601");
+                    }
+                }
+            });
+        }
+    }
+
+    private <T> void add(Class<T> type, Function<T, String> format, Function<String, T> parse) {
+        addKey(type, parse);
         try {
             if (probe.getSerializerProviderInstance().findValueSerializer(type) instanceof UnsupportedTypeSerializer) {
                 module.addSerializer(type, new JsonSerializer<T>() {
@@ -63,7 +88,7 @@ final class JsonTimes {
                     }
                 });
             }
-            if (reading.findNonContextualValueDeserializer(probe.constructType(type))
+            if (reading().findNonContextualValueDeserializer(probe.constructType(type))
                     instanceof UnsupportedTypeDeserializer) {
                 module.addDeserializer(type, new JsonDeserializer<T>() {
                     @Override

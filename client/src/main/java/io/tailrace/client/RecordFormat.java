@@ -7,11 +7,13 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.json.jackson.JacksonCodec;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,23 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
         B apply(A from) throws IOException;
     }
 
+    /** The types in which {@link #tolerantJson} rejects fractions. */
+    static final Set<Class<?>> INTEGER_TYPES = Set.of(
+            byte.class,
+            Byte.class,
+            short.class,
+            Short.class,
+            int.class,
+            Integer.class,
+            long.class,
+            Long.class,
+            BigInteger.class,
+            short[].class,
+            int[].class,
+            long[].class);
+
+    private static final String STREAM_HEADER = "tailrace.stream";
+
     private final Function<T, byte[]> writer;
     private final Function<byte[], T> reader;
 
@@ -53,12 +72,12 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
      * {@link #tolerantJson} ignores it.
      *
      * @param type {@link JsonObject}, {@link JsonArray} or a type of their values. With {@code
-     *     com.fasterxml.jackson.core:jackson-databind}, also any class that Jackson can map, such as a record
+     *     jackson-databind} 2 or 3, also any class that Jackson can map, such as a record
      * @throws IllegalArgumentException if the type needs {@code jackson-databind} and the class path lacks it
      */
     public static <T> RecordFormat<T> json(Class<T> type) {
-        if (!isPlain(type) && Json.CODEC.getClass() == JacksonCodec.class) {
-            throw new IllegalArgumentException(needsDatabind(type));
+        if (!isPlain(type) && lacksDatabind()) {
+            return jackson3(type, false);
         }
         return new RecordFormat<>(
                 value -> Json.encodeToBuffer(value).getBytes(), bytes -> type.cast(read(Buffer.buffer(bytes), type)));
@@ -66,7 +85,7 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
 
     /**
      * Like {@link #json}, but ignores fields that the type lacks, so that producers can add fields before their consumers
-     * know them. The settings and modules of Vert.x' mapper apply, and stay unchanged.
+     * know them. With Jackson 2, the settings and modules of Vert.x' mapper apply, and stay unchanged.
      *
      * <p>Dates, times and durations are ISO 8601 text, unless that mapper has a module for them. A fraction in an integer
      * field makes a record unreadable.
@@ -78,12 +97,26 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
         try {
             return TolerantJson.format(type);
         } catch (LinkageError missing) {
+            return jackson3(type, true);
+        }
+    }
+
+    /** Vert.x has a codec of this name for the core of each Jackson. */
+    private static boolean lacksDatabind() {
+        return Json.CODEC.getClass().getName().matches("io[.]vertx[.].*[.]JacksonCodec");
+    }
+
+    private static <T> RecordFormat<T> jackson3(Class<T> type, boolean isTolerant) {
+        try {
+            return Jackson3Json.format(type, isTolerant);
+        } catch (LinkageError missing) {
             throw new IllegalArgumentException(needsDatabind(type), missing);
         }
     }
 
     private static String needsDatabind(Class<?> type) {
-        return "JSON of " + type + " needs com.fasterxml.jackson.core:jackson-databind on the class path";
+        return "JSON of " + type
+                + " needs com.fasterxml.jackson.core:jackson-databind or tools.jackson.core:jackson-databind on the class path";
     }
 
     /**
@@ -125,6 +158,19 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
     @Override
     public @Nullable T deserialize(String topic, byte @Nullable [] bytes) {
         return bytes == null ? null : reader.apply(bytes);
+    }
+
+    /** A durable stream marks its creation and its end with an empty record, whose value is null in a format such as JSON. */
+    @Override
+    public @Nullable T deserialize(String topic, @Nullable Headers headers, byte @Nullable [] bytes) {
+        try {
+            return deserialize(topic, bytes);
+        } catch (RuntimeException unreadable) {
+            if (bytes != null && bytes.length == 0 && headers != null && headers.lastHeader(STREAM_HEADER) != null) {
+                return null;
+            }
+            throw unreadable;
+        }
     }
 
     @Override

@@ -57,6 +57,6 @@ class RecordFormatTest {
         assertThatThrownBy(() -> json(RecordFormatTest.class))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(
-                        "JSON of class io.tailrace.client.RecordFormatTest needs com.fasterxml.jackson.core:jackson-databind on the class path");
+                        "JSON of class io.tailrace.client.RecordFormatTest needs com.fasterxml.jackson.core:jackson-databind or tools.jackson.core:jackson-databind on the class path");
     }
 }
