@@ -191,7 +191,28 @@ public final class Admin {
         return read(it -> it.groups().committed(group));
     }
 
-    /** Returns the end offset minus the committed offset, for each partition in which the group has committed. */
+    /** Gives a share group its settings. A member does that itself, if it has the right to. */
+    public Uni<Void> configure(ShareGroup group) {
+        return write(
+                "Admin.configure",
+                it -> group.requests(brokers, it.operation()).configure(false).mapEmpty());
+    }
+
+    /** Returns the group's effective settings, including defaults. */
+    public Uni<Map<String, String>> groupSettings(String group) {
+        return read(it -> it.topics().settings(TopicRequests.GROUP, group));
+    }
+
+    /** Returns the unfinished records in each partition of a share group's topics, also before its first member starts. */
+    public Uni<Map<TopicPartition, Long>> lag(ShareGroup group) {
+        return read(it -> group.requests(brokers, it.operation())
+                .lag(group.membership().settings().topics()));
+    }
+
+    /**
+     * Returns the end offset minus the committed offset, for each partition in which the group has committed. For a share
+     * group, it returns the unfinished records in each partition that the group has read.
+     */
     public Uni<Map<TopicPartition, Long>> lag(String group) {
         return read(it -> it.groups().lag(group));
     }

@@ -31,7 +31,8 @@ public record ClientHealth(
      *
      * @param group empty if the stream has no group
      * @param position the offset of the next record; in a group, the offset of the first unacknowledged record
-     * @param lag the end offset minus the position; -1 if the leader did not respond
+     * @param lag the end offset minus the position; -1 if the leader did not respond. In a share group, position and lag are those of the
+     *     whole group, and the lag counts only unfinished records
      * @param oldestOpen the time since the first unacknowledged record was delivered, accurate to about a second; zero
      *     if there is none
      */

@@ -3,16 +3,20 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.admin.TopicRequests;
 import io.tailrace.client.internal.consume.AckLedger;
 import io.tailrace.client.internal.consume.AsyncRecords;
 import io.tailrace.client.internal.consume.Fetcher;
 import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.consume.LockedRecord;
+import io.tailrace.client.internal.consume.MemberSettings;
 import io.tailrace.client.internal.consume.OffsetLookup;
 import io.tailrace.client.internal.consume.Reader;
 import io.tailrace.client.internal.consume.RecordDecoder;
 import io.tailrace.client.internal.consume.RecordFailures;
 import io.tailrace.client.internal.consume.SharingMember;
 import io.tailrace.client.internal.consume.SharingSession;
+import io.tailrace.client.internal.consume.TableFeed;
 import io.tailrace.client.internal.consume.TypedRecords;
 import io.tailrace.client.internal.consume.WorkTerms;
 import io.tailrace.client.internal.net.Brokers;
@@ -27,12 +31,10 @@ import io.tailrace.client.internal.runtime.FlatteningMulti;
 import io.tailrace.client.internal.runtime.LazyIterators;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
@@ -66,6 +68,7 @@ public final class Consumer<K, V> {
 
     private static final int TRANSACTION_PARALLELISM = 256;
     private static final long DECODER_PAUSE_MS = 1_000;
+    private static final long DEFAULT_TABLE_BYTES = 256 << 20;
 
     private final TailraceClient client;
     private final Vertx vertx;
@@ -184,6 +187,26 @@ public final class Consumer<K, V> {
         return stream(reader -> offsets(reader, topic, start).map(from -> begun(() -> reader.addAll(topic, from))));
     }
 
+    /**
+     * Like {@link #read(String, Start)}, and reports when the stream has its position. One that starts at {@link Start#latest}
+     * gets all records that are written from then on, such as the reply to a request.
+     *
+     * @param onPosition gets the start offsets before the first record, on the subscriber's Vert.x context
+     */
+    public Multi<ConsumerRecord<K, V>> read(
+            String topic, Start start, java.util.function.Consumer<? super Map<TopicPartition, Long>> onPosition) {
+        return Multi.createFrom().deferred(() -> {
+            Context caller = bridge.caller();
+            return stream(reader -> offsets(reader, topic, start)
+                    .map(from -> begun(() -> {
+                        reader.addAll(topic, from);
+                        if (!reader.hasEnded()) {
+                            caller.runOnContext(there -> onPosition.accept(Map.copyOf(from)));
+                        }
+                    })));
+        });
+    }
+
     /** Like {@link #read(String, Start)}, with a {@link Steering} that can seek, pause and resume the stream. */
     public Multi<ConsumerRecord<K, V>> read(String topic, Start start, Steering steering) {
         return stream(
@@ -218,6 +241,46 @@ public final class Consumer<K, V> {
             offsets.keySet().forEach(partition -> brokers.forget(partition.topic()));
             return Future.succeededFuture(begun(() -> reader.add(offsets)));
         });
+    }
+
+    /** Opens a table with the newest value of each key of a topic, and starts to load it. It may take 256 MiB. */
+    public LiveTable<K, V> table(String topic) {
+        return table(topic, DEFAULT_TABLE_BYTES);
+    }
+
+    /**
+     * Like {@link #table(String)}, with another limit.
+     *
+     * @param maxBytes the table fails beyond this. Each key counts with the size of its record and about 400 bytes
+     */
+    public LiveTable<K, V> table(String topic, long maxBytes) {
+        Context caller = bridge.caller();
+        // Deleted records are no loss to a table, so its readers do not report them.
+        TableFeed<K, V> feed = new TableFeed<>(
+                bridge.own(),
+                caller,
+                brokers,
+                topic,
+                maxBytes,
+                records,
+                () -> new Reader(vertx, brokers, options, Fetcher.Owner.USER, records::skips));
+        String subject = "table " + topic;
+        bridge.own().runOnContext(here -> lifecycle
+                .open(feed, caller)
+                .onFailure(feed::end)
+                .onSuccess(open -> {
+                    lifecycle.restarted(subject);
+                    feed.ended().onComplete(done -> lifecycle.ended(feed)).onFailure(failure -> {
+                        if (lifecycle.recordsRefused() == null) {
+                            log.warn("{} has stopped: {}", subject, RecordFailures.describe(failure));
+                            lifecycle.failed(subject, Lifecycle.Failure.of(subject, RecordFailures.describe(failure)));
+                        }
+                    });
+                    TopicRequests requests = new TopicRequests(brokers, operationOf(feed, feed.ended()));
+                    feed.start(() -> requests.settings(TopicRequests.TOPIC, topic));
+                }));
+        return new LiveTable<>(
+                bridge, client.operations(), feed, options.deliveryTimeout(), () -> lifecycle.restarted(subject));
     }
 
     /** Looks up the start offsets, and binds the reader to the topic that they refer to. */
@@ -392,8 +455,8 @@ public final class Consumer<K, V> {
     /**
      * Joins a share group (KIP-932). The group delivers each record to any one member, and delivers it again unless
      * that member accepts or rejects it. There may be more members than partitions. Records have no order unless the
-     * group is configured to keep it. The stream acquires records only on demand, at most 100 at a time from each
-     * broker.
+     * group is configured to keep it. The stream locks as many records as its subscriber has requested, and does not
+     * renew the locks; {@link #process(ShareGroup)} does. A group without an isolation level gets {@code read_committed}.
      *
      * <pre>{@code
      * consumer.share("mailers", "mails")
@@ -407,45 +470,61 @@ public final class Consumer<K, V> {
      * releases its unacknowledged records at once. Requires Tailrace, or Kafka 4.2 or newer.
      */
     public Multi<SharedRecord<K, V>> share(String group, String... topics) {
-        return watched(group, List.of(group, Set.copyOf(List.of(topics))), sharedRecords(group, topics));
+        return share(ShareGroup.byName(group, topics));
     }
 
-    private Multi<SharedRecord<K, V>> sharedRecords(String group, String... topics) {
-        return Multi.createFrom().deferred(() -> {
-            Context caller = bridge.caller();
-            SharingMember member = new SharingMember(vertx, brokers, group, List.of(topics));
-            Multi<List<SharingSession.Acquired>> portions = portions(
-                            caller, () -> lifecycle.join(member, caller).map(open -> begun(member::join)), member::next)
-                    .onTermination()
-                    .call(() -> bridge.uni(caller, () -> member.leave().onComplete(left -> lifecycle.ended(member))));
-            if (records instanceof TypedRecords<K, V> typed) {
-                return new FlatteningMulti<>(portions.map(portion -> LazyIterators.map(
-                        portion, held -> abandons(member, held) ? null : shared(held, typed.read(held.record())))));
-            }
-            return new FlatteningMulti<SharingSession.Acquired>(portions.map(
-                            portion -> LazyIterators.map(portion, held -> abandons(member, held) ? null : held)))
-                    .onItem()
-                    .transformToUniAndConcatenate(
-                            held -> decode(caller, held.record()).map(record -> shared(held, record)));
-        });
+    /** Like {@link #share(String, String...)}, with the settings and defaults of a {@link ShareGroup}. */
+    public Multi<SharedRecord<K, V>> share(ShareGroup group) {
+        MemberSettings settings = group.membership().settings();
+        return watched(
+                settings.group(), settings.subscription(), Multi.createFrom().deferred(() -> sharedRecords(group)));
     }
 
-    /** Leaves the record to other members and returns true, if this one is stopping. */
-    private boolean abandons(SharingMember member, SharingSession.Acquired held) {
-        boolean isEnding = member.isEnding();
-        if (isEnding) {
-            bridge.own().runOnContext(go -> held.abandon());
-        }
-        return isEnding;
+    private Multi<SharedRecord<K, V>> sharedRecords(ShareGroup group) {
+        Context caller = bridge.caller();
+        SharingMember member = new SharingMember(
+                bridge, caller, brokers, group.membership().settings(), WorkTerms.DEFAULT, records::skips);
+        Multi<List<LockedRecord>> portions = portions(
+                caller,
+                () -> lifecycle.join(member, caller).map(open -> begun(() -> begin(member, group))),
+                member::next);
+        Multi<SharedRecord<K, V>> decoded = records instanceof TypedRecords<K, V> typed
+                ? new FlatteningMulti<>(portions.map(
+                        portion -> LazyIterators.map(portion, held -> shared(member, held, typed.read(held.record())))))
+                : new FlatteningMulti<LockedRecord>(portions.map(portion -> LazyIterators.map(portion, held -> held)))
+                        .onItem()
+                        .transformToUniAndConcatenate(
+                                held -> decode(caller, held.record()).map(record -> shared(member, held, record)));
+        // A failure cancels the subscriber's work, so the records before an unreadable one get time to finish.
+        return decoded.onFailure(RecordDeserializationException.class)
+                .call(() -> bridge.uni(caller, member::end))
+                .onTermination()
+                .call(() -> bridge.uni(caller, () -> member.leave().onComplete(left -> lifecycle.ended(member))))
+                .onRequest()
+                .invoke(member::request);
     }
 
-    /** Wraps a record for the subscriber. Rejects a skipped record and returns null for it. */
-    private @Nullable SharedRecord<K, V> shared(SharingSession.Acquired held, @Nullable ConsumerRecord<K, V> record) {
+    private void begin(SharingMember member, ShareGroup group) {
+        member.join(group.requests(brokers, operationOf(member, member.ending())));
+    }
+
+    /** Returns the operation for a part's own admin requests. On the client's context it belongs to no handler's call. */
+    private Operation operationOf(Lifecycle.Part part, Future<Void> end) {
+        Operation operation = client.operations().stream(io.smallrye.mutiny.Context.empty(), part);
+        end.onComplete(done -> operation.end());
+        return operation;
+    }
+
+    /** Wraps a record for the subscriber. Returns null if it has lost its lock, or is skipped and so rejected. */
+    private @Nullable SharedRecord<K, V> shared(
+            SharingMember member, LockedRecord held, @Nullable ConsumerRecord<K, V> record) {
         if (record == null) {
-            bridge.own().runOnContext(go -> held.acknowledge(SharingSession.REJECT, Promise.promise()));
-            return null;
+            held.settle(SharingSession.REJECT);
+        } else if (held.begin()) {
+            return new SharedRecord<>(record, held.deliveries(), held, bridge);
         }
-        return new SharedRecord<>(record, held.deliveries(), held, bridge);
+        member.request(1);
+        return null;
     }
 
     /**
@@ -525,46 +604,75 @@ public final class Consumer<K, V> {
         return Processing.of(membership, null, this::run);
     }
 
+    /**
+     * Processes the records of a share group, in any order. It locks only as many as it can start, renews their locks, and
+     * accepts each record when its work completes. Requires Tailrace, or Kafka 4.2 or newer.
+     *
+     * @param work called for each record. It must not block; pass such work to {@link Processing#blocking}
+     */
+    public Processing<K, V> process(ShareGroup group, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
+        return process(group.membership(), work).sharedBy(group);
+    }
+
+    /** Like {@link #process(ShareGroup, Function)}, without work. Pass it to {@link Processing#blocking} or {@link Processing#inBatches}. */
+    public Processing<K, V> process(ShareGroup group) {
+        return process(group.membership()).sharedBy(group);
+    }
+
     private Uni<Void> run(Processing.Plan<K, V> plan) {
         Processing.Strategy<K, V> strategy = Objects.requireNonNull(plan.strategy());
+        MemberSettings settings = plan.membership().settings();
+        ShareGroup shared = plan.shareGroup();
         return Uni.createFrom().deferred(() -> {
             Context caller = bridge.caller();
-            Reader reader = reader(Fetcher.Owner.GROUP, plan.membership().group());
+            RecordWork<K, V> each = new RecordWork<>(
+                    bridge, caller, records, client.writer(), client.failureLog(settings.group()), plan.threads());
+            if (shared != null) {
+                SharingMember member =
+                        new SharingMember(bridge, caller, brokers, settings, plan.terms(), records::skips);
+                return run(settings, member, each, member::end, () -> {
+                    begin(member, shared);
+                    return ((Processing.Calls<K, V>) strategy).run(plan, member, each);
+                });
+            }
             GroupMember member = new GroupMember(
                     vertx,
                     bridge,
                     caller,
                     brokers,
                     options,
-                    reader,
-                    plan.membership().settings(),
+                    reader(Fetcher.Owner.GROUP, settings.group()),
+                    settings,
                     plan.terms());
-            RecordWork<K, V> each = new RecordWork<>(
-                    bridge,
-                    caller,
-                    records,
-                    client.writer(),
-                    client.failureLog(plan.membership().group()),
-                    plan.threads());
-            String group = plan.membership().group();
-            Object subscription = plan.membership().settings().subscription();
-            return bridge.uni(caller, () -> lifecycle.join(member, caller).compose(open -> {
-                        lifecycle.restarted(subscription);
-                        begin(member, plan.membership());
-                        return strategy.run(plan, member, each);
-                    }))
-                    .onFailure()
-                    .invoke(failure -> {
-                        String reason = each.failures().reason(failure);
-                        log.warn("group {} has stopped: {}", group, reason);
-                        reportFailure(group, subscription, reason);
-                    })
-                    .onTermination()
-                    .call(() -> bridge.uni(caller, () -> {
-                        end(plan.membership());
-                        return member.end().onComplete(left -> lifecycle.ended(member));
-                    }));
+            Supplier<Future<Void>> end = () -> {
+                end(plan.membership());
+                return member.end();
+            };
+            return run(settings, member, each, end, () -> {
+                begin(member, plan.membership());
+                return strategy.run(plan, member, each);
+            });
         });
+    }
+
+    private Uni<Void> run(
+            MemberSettings settings,
+            Lifecycle.Part member,
+            RecordWork<K, V> each,
+            Supplier<Future<Void>> end,
+            Supplier<Future<Void>> work) {
+        return bridge.uni(each.user(), () -> lifecycle.join(member, each.user()).compose(open -> {
+                    lifecycle.restarted(settings.subscription());
+                    return work.get();
+                }))
+                .onFailure()
+                .invoke(failure -> {
+                    String reason = each.failures().reason(failure);
+                    log.warn("group {} has stopped: {}", settings.group(), reason);
+                    reportFailure(settings.group(), settings.subscription(), reason);
+                })
+                .onTermination()
+                .call(() -> bridge.uni(each.user(), () -> end.get().onComplete(left -> lifecycle.ended(member))));
     }
 
     /** Wraps a record for the subscriber. Acknowledges a skipped record and returns null for it. */
@@ -582,7 +690,7 @@ public final class Consumer<K, V> {
         return portions(bridge.uni(caller, begin), bridge.uni(caller, next));
     }
 
-    private static <T> Multi<List<T>> portions(Uni<Void> begin, Uni<List<T>> next) {
+    static <T> Multi<List<T>> portions(Uni<Void> begin, Uni<List<T>> next) {
         return begin.onItem()
                 .transformToMulti(
                         begun -> Multi.createBy().repeating().uni(() -> next).whilst(portion -> !portion.isEmpty()));

@@ -58,7 +58,7 @@ final class FailureLog {
     }
 
     private static String counter(Step step) {
-        if (step instanceof OnFailure.Retry) {
+        if (step instanceof OnFailure.Retry || step instanceof OnFailure.Redeliver) {
             return "tailrace.client.retries";
         }
         if (step instanceof OnFailure.Recover) {
@@ -97,7 +97,9 @@ final class FailureLog {
     void report(Step step, RawRecord record, Throwable failure) {
         count(counter(step), record.topic(), 1);
         if (step instanceof OnFailure.Retry retry) {
-            logRetry(retry, record, failure);
+            logRetry("in " + retry.pause().toMillis() + " ms", record, failure);
+        } else if (step instanceof OnFailure.Redeliver) {
+            logRetry("at its next delivery", record, failure);
         } else if (step instanceof OnFailure.DeadLetter letter) {
             log.warn(
                     "group {}: offset {} of {} goes to the dead letter topic {}: {}",
@@ -131,18 +133,18 @@ final class FailureLog {
                 first.offset());
     }
 
-    private void logRetry(OnFailure.Retry retry, RawRecord record, Throwable failure) {
+    private void logRetry(String when, RawRecord record, Throwable failure) {
         long now = System.nanoTime();
         if (now - nextRetryLineNanos < 0) {
             unloggedRetries++;
             return;
         }
         log.warn(
-                "group {}: offset {} of {} has failed and is retried in {} ms{}: {}",
+                "group {}: offset {} of {} has failed and is retried {}{}: {}",
                 group,
                 record.offset(),
                 record.topicPartition(),
-                retry.pause().toMillis(),
+                when,
                 unloggedRetries == 0 ? "" : " (" + unloggedRetries + " more retries since the last line)",
                 describe(failure));
         unloggedRetries = 0;

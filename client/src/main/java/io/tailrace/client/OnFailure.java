@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A rule for records whose work fails in a {@link Processing}. Immutable. Start with a factory method, add steps with {@link #then}, and add
@@ -41,6 +42,9 @@ public final class OnFailure {
     }
 
     record DeadLetter(String topic) implements Step {}
+
+    /** @param atLimit the step for a record's last delivery; null to leave that to the group */
+    record Redeliver(@Nullable Step atLimit) implements Step {}
 
     record Skip() implements Step {}
 
@@ -153,6 +157,20 @@ public final class OnFailure {
         return of(new Retry(times, pause, maxPause));
     }
 
+    /**
+     * Gives the record back to its {@link ShareGroup}, which delivers it again after its backoff, to any member. The brokers
+     * store the count and the due time. The next step applies when the last delivery fails; without one, the group gives the
+     * record up.
+     */
+    public static OnFailure redeliver() {
+        return of(new Redeliver(null));
+    }
+
+    boolean redelivers() {
+        return steps.stream().anyMatch(Redeliver.class::isInstance)
+                || cases.stream().anyMatch(each -> each.rule().redelivers());
+    }
+
     /** Writes the unchanged record to this topic, with headers for its origin and the failure. The record then counts as done. */
     public static OnFailure deadLetter(String topic) {
         return of(new DeadLetter(topic));
@@ -242,6 +260,13 @@ public final class OnFailure {
     Step after(int attempts, boolean isRetriable) {
         long retries = attempts - 1L;
         for (Step step : steps) {
+            if (step instanceof Redeliver) {
+                Step last = steps.stream()
+                        .filter(it -> !(it instanceof Retry || it instanceof Redeliver))
+                        .findFirst()
+                        .orElse(null);
+                return isRetriable || last == null ? new Redeliver(last) : last;
+            }
             if (!(step instanceof Retry retry)) {
                 return step;
             }

@@ -2,6 +2,7 @@
 package io.tailrace.client;
 
 import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.Claim;
 import io.tailrace.client.internal.consume.GroupMember;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.records.RawRecords;
@@ -19,7 +20,7 @@ import org.apache.kafka.common.TopicPartition;
  * <p>Any partition may use the first half of the limit. The second half is divided equally, so that stuck partitions
  * leave room for the others: a partition is read while it has less than half of its share, by at most another half.
  */
-final class PortionReader {
+final class PortionReader implements Intake {
 
     /** The run that keeps the records. A ledger stands for one assignment of a partition. */
     interface Receiver {
@@ -75,7 +76,8 @@ final class PortionReader {
     }
 
     /** Reads on, as far as there is room. It acts in a later task, which many finished records share. */
-    void read() {
+    @Override
+    public void read() {
         if (!isScheduled && (!isReading || held > 0)) {
             isScheduled = true;
             records.user().runOnContext(later -> {
@@ -86,11 +88,17 @@ final class PortionReader {
     }
 
     /** Returns true if the limit keeps further records of this partition out. */
-    boolean lacksRoom(AckLedger ledger) {
+    @Override
+    public boolean lacksRoom(Claim ledger) {
         if (isTight) {
             measure();
         }
-        return lacksRoom(receiver.bytes(ledger));
+        return lacksRoom(receiver.bytes((AckLedger) ledger));
+    }
+
+    @Override
+    public boolean isConfirmed() {
+        return member.isConfirmed();
     }
 
     private boolean lacksRoom(long partitionBytes) {

@@ -3,6 +3,7 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.consume.SharingMember;
 import io.tailrace.client.internal.consume.WorkTerms;
 import io.tailrace.client.internal.records.RawRecord;
 import io.vertx.core.Future;
@@ -36,12 +37,40 @@ public final class Processing<K, V> {
     private static final int DEFAULT_PARALLELISM = 16;
     private static final long DEFAULT_MAX_BUFFERED_BYTES = 32 << 20;
     private static final Function<RawRecord, Object> BY_PARTITION = Processing::partition;
+    private static final Function<RawRecord, Object> BY_KEY = Processing::key;
 
     /** Runs the work: record by record, in batches or in transactions. */
     interface Strategy<K, V> {
 
         /** @return completes when the stream does, and fails with the first failure that no rule handles */
         Future<Void> run(Plan<K, V> plan, GroupMember member, RecordWork<K, V> records);
+    }
+
+    /** Runs the work without transactions, which a share group can do too. */
+    record Calls<K, V>(int maxRecords, Duration linger, Call.Work<K, V> work) implements Strategy<K, V> {
+        @Override
+        public Future<Void> run(Plan<K, V> plan, GroupMember member, RecordWork<K, V> records) {
+            return new ProcessingRun<>(
+                            plan,
+                            (run, end) -> new PortionReader(member, records, plan.maxBufferedBytes(), run, end),
+                            records,
+                            maxRecords,
+                            linger,
+                            work)
+                    .run();
+        }
+
+        Future<Void> run(Plan<K, V> plan, SharingMember member, RecordWork<K, V> records) {
+            member.limitBytes(plan.maxBufferedBytes());
+            return new ProcessingRun<>(
+                            plan,
+                            (run, end) -> new ShareIntake(member, records, run, end),
+                            records,
+                            maxRecords,
+                            linger,
+                            work)
+                    .run();
+        }
     }
 
     private enum Kind {
@@ -55,6 +84,7 @@ public final class Processing<K, V> {
 
         private final Membership membership;
         private @Nullable Strategy<K, V> strategy;
+        private @Nullable ShareGroup shareGroup;
         private Kind kind = Kind.RECORDS;
         private @Nullable Integer parallelism;
         private @Nullable Integer maxBatches;
@@ -73,6 +103,7 @@ public final class Processing<K, V> {
 
         private Plan<K, V> copy() {
             Plan<K, V> copy = new Plan<>(membership, strategy);
+            copy.shareGroup = shareGroup;
             copy.kind = kind;
             copy.parallelism = parallelism;
             copy.maxBatches = maxBatches;
@@ -93,6 +124,12 @@ public final class Processing<K, V> {
         @Nullable
         Strategy<K, V> strategy() {
             return strategy;
+        }
+
+        /** Returns null for a consumer group. */
+        @Nullable
+        ShareGroup shareGroup() {
+            return shareGroup;
         }
 
         int parallelism() {
@@ -157,6 +194,10 @@ public final class Processing<K, V> {
         return new Processing<>(new Plan<>(membership, strategy), runner);
     }
 
+    Processing<K, V> sharedBy(ShareGroup group) {
+        return (group.isByKey() ? byKey() : inAnyOrder()).with(next -> next.shareGroup = group);
+    }
+
     private Processing<K, V> with(java.util.function.Consumer<Plan<K, V>> change) {
         Plan<K, V> next = plan.copy();
         change.accept(next);
@@ -175,12 +216,12 @@ public final class Processing<K, V> {
     }
 
     static <K, V> Strategy<K, V> oneByOne(Call.Work<K, V> work) {
-        return (plan, member, each) -> new ProcessingRun<>(plan, member, each, 1, Duration.ZERO, work).run();
+        return new Calls<>(1, Duration.ZERO, work);
     }
 
     /**
      * Returns the number of the call that has received this record: 1 at first, and one more after each failure. The count
-     * starts again after a restart or a rebalance.
+     * starts again after a restart or a rebalance. In a share group it starts at the number of the delivery.
      */
     public static int attempt(ConsumerRecord<?, ?> record) {
         return record instanceof RetriedRecord<?, ?> retried ? retried.attempt : 1;
@@ -240,12 +281,12 @@ public final class Processing<K, V> {
         return with(next -> next.maxBatches = batches);
     }
 
-    /** Processes the records of each key in order. Records without a key have no order. */
+    /** Processes the records of each key in order. Records without a key have no order. It also sets {@link ShareGroup#byKey}. */
     public Processing<K, V> byKey() {
-        return with(next -> next.lane = Processing::key);
+        return with(next -> next.lane = BY_KEY);
     }
 
-    /** Processes the records of each partition in order. This is the default. */
+    /** Processes the records of each partition in order. This is the default, except in a share group. */
     public Processing<K, V> byPartition() {
         return with(next -> next.lane = BY_PARTITION);
     }
@@ -334,9 +375,7 @@ public final class Processing<K, V> {
             throw new IllegalArgumentException(
                     "inBatches takes 1 record or more and no negative time, not " + records + " and " + wait);
         }
-        return with(
-                Kind.BATCHES,
-                (chosen, member, each) -> new ProcessingRun<>(chosen, member, each, records, wait, work).run());
+        return with(Kind.BATCHES, new Calls<>(records, wait, work));
     }
 
     /**
@@ -429,7 +468,15 @@ public final class Processing<K, V> {
         if (plan.kind == Kind.BATCHES && plan.parallelism != null && plan.maxBatches == null) {
             log.warn("group {}: inParallel has no effect on inBatches; use batchesInParallel", plan.membership.group());
         }
-        return runner.apply(plan);
+        ShareGroup shared = plan.shareGroup;
+        if (shared == null && plan.onFailure.redelivers()) {
+            throw new IllegalStateException("redeliver needs a ShareGroup; in a consumer group, use retry");
+        }
+        if (shared != null && (plan.kind == Kind.TRANSACTIONS || plan.isByPartition())) {
+            throw new IllegalStateException(
+                    "a share group has neither transactions nor an order by partition; use a consumer group");
+        }
+        return runner.apply(shared != null && plan.lane.equals(BY_KEY) ? sharedBy(shared.byKey()).plan : plan);
     }
 
     private static Object partition(RawRecord record) {

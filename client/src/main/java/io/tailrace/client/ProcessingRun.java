@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.smallrye.mutiny.Uni;
 import io.tailrace.client.OnFailure.History;
 import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
 import io.tailrace.client.Schedule.Item;
 import io.tailrace.client.Schedule.Partition;
 import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.Claim;
 import io.tailrace.client.internal.consume.FinishedOffsets;
-import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.consume.LockedRecord;
 import io.tailrace.client.internal.records.RawRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -23,7 +25,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.jspecify.annotations.Nullable;
 
@@ -75,15 +80,15 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
     }
 
     private final Plan<K, V> plan;
-    private final GroupMember member;
+
     private final RecordWork<K, V> records;
     private final int maxRecords;
     private final Duration linger;
     private final Call.Work<K, V> work;
     private final Schedule schedule;
-    private final PortionReader portions;
+    private final Intake portions;
     private final Promise<Void> end = Promise.promise();
-    private final Map<AckLedger, Partition> partitions = new HashMap<>();
+    private final Map<Claim, Partition> partitions = new HashMap<>();
     private final Set<Job> jobs = new LinkedHashSet<>();
     private final Deque<Job> dueRetries = new ArrayDeque<>();
 
@@ -100,22 +105,23 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
     /** True while {@link #advance} is on the stack, or has scheduled its own continuation. */
     private boolean isAdvancing;
 
+    /** @param intake creates the source of the records, which completes the promise when its stream ends */
     ProcessingRun(
             Plan<K, V> plan,
-            GroupMember member,
+            BiFunction<ProcessingRun<K, V>, Promise<Void>, Intake> intake,
             RecordWork<K, V> records,
             int maxRecords,
             Duration linger,
             Call.Work<K, V> work) {
         this.plan = plan;
-        this.member = member;
+
         this.records = records;
         this.maxRecords = maxRecords;
         this.linger = linger;
         this.work = work;
         this.freeSlots = plan.maxCalls();
         this.schedule = new Schedule(plan.lane(), plan.isByPartition() ? Long.MAX_VALUE : FinishedOffsets.MAX_BITS);
-        this.portions = new PortionReader(member, records, plan.maxBufferedBytes(), this, end);
+        this.portions = intake.apply(this, end);
     }
 
     /** Completes when the stream does, and fails with the first failure that no rule handles. */
@@ -130,6 +136,16 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
     public void add(List<RawRecord> arrived, AckLedger ledger) {
         Partition partition = partitions.computeIfAbsent(ledger, Partition::new);
         arrived.forEach(record -> schedule.add(partition, record));
+    }
+
+    /** Adds a record of a share group. Its lock is a claim of its own, so it shares no state with its partition. */
+    void add(LockedRecord locked) {
+        schedule.add(new Partition(locked), locked.record());
+    }
+
+    /** Returns the number of further records that could start now. */
+    long room() {
+        return Math.max(0, (long) (freeSlots - dueRetries.size()) * maxRecords - schedule.available());
     }
 
     @Override
@@ -148,6 +164,10 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
     @Override
     public void cancel(AckLedger ledger) {
         schedule.drop(Objects.requireNonNull(partitions.remove(ledger)));
+        cancelCalls(ledger);
+    }
+
+    void cancelCalls(Claim ledger) {
         List<Call> calls = new ArrayList<>();
         RawRecord first = null;
         for (Job job : jobs) {
@@ -182,7 +202,7 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
     private void startJobs() {
         portions.read();
         long untilNanos = System.nanoTime() + TURN_NANOS;
-        if (!member.isConfirmed() && !end.future().isComplete()) {
+        if (!portions.isConfirmed() && !end.future().isComplete()) {
             records.after(CONFIRMATION_POLL, this::startJobs);
             return;
         }
@@ -201,13 +221,13 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
         if (!dueRetries.isEmpty() && (isTurnOfRetries || !isBatchDue())) {
             isTurnOfRetries = false;
             job = dueRetries.remove();
-            retain(job, AckLedger::resume);
+            retain(job, Claim::resume);
         } else if (isBatchDue()) {
             isTurnOfRetries = true;
             resetLinger();
             job = new Job(schedule.take(maxRecords));
             jobs.add(job);
-            retain(job, AckLedger::begin);
+            retain(job, Claim::begin);
         } else {
             linger();
             return false;
@@ -245,7 +265,7 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
     }
 
     /** Leaves the records whose ledger fails the test to the partition's next owner. */
-    private void retain(Job job, Predicate<AckLedger> test) {
+    private void retain(Job job, Predicate<Claim> test) {
         for (int i = job.items.size(); i > 0; i--) {
             Item item = job.items.remove();
             if (test.test(item.ledger())) {
@@ -288,8 +308,32 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
             List<RawRecord> input = batch.size() == 1
                     ? List.of(first)
                     : batch.stream().map(item -> item.record).toList();
-            call.start(plan.isInBatches() ? null : first, records.decode(input, job.history), work);
+            call.start(
+                    plan.isInBatches() ? null : first, withDeliveries(batch, records.decode(input, job.history)), work);
         }
+    }
+
+    /** Adds the earlier deliveries of a share group to the attempt of each record. */
+    private Uni<List<ConsumerRecord<K, V>>> withDeliveries(List<Item> batch, Uni<List<ConsumerRecord<K, V>>> decoded) {
+        if (plan.shareGroup() == null) {
+            return decoded;
+        }
+        Map<Object, Integer> earlier = new HashMap<>();
+        for (Item item : batch) {
+            if (item.ledger().deliveries() > 1) {
+                earlier.put(
+                        List.of(item.record.topic(), item.record.partition(), item.record.offset()),
+                        item.ledger().deliveries() - 1);
+            }
+        }
+        return earlier.isEmpty()
+                ? decoded
+                : decoded.map(all -> all.stream()
+                        .<ConsumerRecord<K, V>>map(it -> new RetriedRecord<>(
+                                it,
+                                Processing.attempt(it)
+                                        + earlier.getOrDefault(List.of(it.topic(), it.partition(), it.offset()), 0)))
+                        .collect(Collectors.toCollection(ArrayList::new)));
     }
 
     private void ended(Job job, List<Item> batch, @Nullable Throwable failure) {
@@ -314,13 +358,17 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
         }
     }
 
-    private boolean isAbandoned(AckLedger ledger) {
+    private boolean isAbandoned(Claim ledger) {
         return end.future().isComplete() || ledger.cancelled().isComplete();
     }
 
     private void settle(Job job, List<Item> finished) {
+        finished.forEach(item -> item.ledger().acknowledged(item.record.offset()));
+        remove(job, finished);
+    }
+
+    private void remove(Job job, List<Item> finished) {
         for (Item item : finished) {
-            item.ledger().acknowledged(item.record.offset());
             job.items.remove(item);
             forget(job, item);
         }
@@ -344,7 +392,7 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
                 }
                 return !isAbandoned;
             });
-            if (job.items.isEmpty() || member.isConfirmed()) {
+            if (job.items.isEmpty() || portions.isConfirmed()) {
                 attempt(job);
             } else {
                 pause(job, Duration.ZERO);
@@ -359,6 +407,11 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
         job.history = history;
         Step step = history.add(job.recovery == null ? plan.onFailure() : OnFailure.DEFAULT, failure);
         Item first = batch.get(0);
+        if (step instanceof OnFailure.Redeliver redeliver
+                && batch.size() == 1
+                && first.ledger().isLastDelivery()) {
+            step = Objects.requireNonNullElse(redeliver.atLimit(), step);
+        }
         if (step instanceof OnFailure.Retry retry) {
             records.failures().report(step, first.record, failure);
             pause(job, retry.pause());
@@ -367,13 +420,18 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
         } else if (batch.size() > 1) {
             job.batchHistory = history.copy();
             proceed(job);
+        } else if (step instanceof OnFailure.Redeliver) {
+            records.failures()
+                    .report(first.ledger().isLastDelivery() ? new OnFailure.Skip() : step, first.record, failure);
+            first.ledger().giveUp();
+            remove(job, batch);
         } else if (step instanceof OnFailure.Recover recover) {
             records.failures().report(step, first.record, failure);
             job.recovered = first;
             job.recovery = new OnFailure.Recovery(recover, failure);
             proceed(job);
         } else {
-            records.giveUp(step, first.record, first.ledger(), failure, cause -> {
+            records.giveUp(step, first.record, first.ledger()::isLost, failure, cause -> {
                 if (cause == null) {
                     settle(job, batch);
                 } else {

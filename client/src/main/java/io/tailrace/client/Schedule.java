@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.Claim;
 import io.tailrace.client.internal.consume.FinishedOffsets;
 import io.tailrace.client.internal.records.RawRecord;
 import java.util.ArrayDeque;
@@ -31,7 +31,7 @@ final class Schedule {
     /** The unfinished records of one assignment of a partition. */
     static final class Partition {
 
-        final AckLedger ledger;
+        final Claim ledger;
         private final Deque<Item> pending = new ArrayDeque<>();
         private final Queue<Lane> ready = new PriorityQueue<>();
 
@@ -43,7 +43,7 @@ final class Schedule {
         private int waiting;
         private boolean hasTurn;
 
-        Partition(AckLedger ledger) {
+        Partition(Claim ledger) {
             this.ledger = ledger;
         }
 
@@ -77,7 +77,7 @@ final class Schedule {
             this.bytes = record.heapBytes();
         }
 
-        AckLedger ledger() {
+        Claim ledger() {
             return partition.ledger;
         }
     }

@@ -194,7 +194,7 @@ class GroupScheduleTest {
             if (!member.inWork.isEmpty()) {
                 var job = member.inWork.remove(random.nextInt(member.inWork.size()));
                 RawRecord record = job.items().get(0).record;
-                AckLedger ledger = job.items().get(0).ledger();
+                AckLedger ledger = (AckLedger) job.items().get(0).ledger();
                 boolean isInTime = member.ledgers.get(key(record.partition())) == ledger;
                 isDone[record.partition()][(int) record.offset()] = true;
                 if (isInTime) {

@@ -67,6 +67,11 @@ class ExamplesIT {
         assertThat(result(StreamProcessing.run(client))).containsExactlyInAnyOrder("ann pays 60", "bob pays 45");
     }
 
+    @Test
+    void requestAndReply() {
+        assertThat(result(RequestAndReply.run(client))).containsExactly("lamp costs 40", "table costs 50");
+    }
+
     private static <T> T result(Uni<T> work) {
         return work.await().atMost(TIMEOUT);
     }

@@ -27,6 +27,8 @@ import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -44,13 +46,16 @@ public final class GroupRequests {
     private static final int DESCRIBE_VERSION = 5;
     private static final int CONSUMER_DESCRIBE_VERSION = 1;
     private static final int DELETE_VERSION = 2;
+    private static final int SHARE_DESCRIBE_VERSION = 1;
     private static final String DEAD = "Dead";
 
     private final Brokers brokers;
     private final RequestRetries requests;
+    private final Operation operation;
 
     public GroupRequests(Brokers brokers, Operation operation) {
         this.brokers = brokers;
+        this.operation = operation;
         this.requests = new RequestRetries(brokers, operation);
     }
 
@@ -92,7 +97,7 @@ public final class GroupRequests {
                 .map(response -> group(response.groups().get(0)))
                 .recover(failure ->
                         failure instanceof GroupIdNotFoundException || failure instanceof UnsupportedVersionException
-                                ? classic(name)
+                                ? classic(name).recover(none -> shared(name, none))
                                 : Future.failedFuture(failure));
     }
 
@@ -114,6 +119,34 @@ public final class GroupRequests {
                                     partitions);
                         })
                         .toList());
+    }
+
+    /** Describes a share group, if that explains why no other kind of group was found. */
+    private Future<Group> shared(String name, Throwable notFound) {
+        if (!(notFound instanceof GroupIdNotFoundException)) {
+            return Future.failedFuture(notFound);
+        }
+        return requests.<ShareGroupDescribeResponseData>ask(
+                        () -> brokers.coordinator(name),
+                        new ShareGroupDescribeRequestData().setGroupIds(List.of(name)),
+                        SHARE_DESCRIBE_VERSION,
+                        response -> refusal(name, response.groups().get(0).errorCode(), null))
+                .map(response -> response.groups().get(0))
+                .map(found -> new Group(
+                        name,
+                        found.groupState(),
+                        found.members().stream().map(GroupRequests::member).toList()))
+                .recover(failure -> Future.failedFuture(
+                        failure instanceof GroupIdNotFoundException || failure instanceof UnsupportedVersionException
+                                ? notFound
+                                : failure));
+    }
+
+    private static Member member(ShareGroupDescribeResponseData.Member member) {
+        Set<TopicPartition> partitions = new HashSet<>();
+        member.assignment().topicPartitions().forEach(topic -> topic.partitions()
+                .forEach(partition -> partitions.add(new TopicPartition(topic.topicName(), partition))));
+        return new Member(member.memberId(), Optional.empty(), member.clientId(), member.clientHost(), partitions);
     }
 
     private Future<Group> classic(String name) {
@@ -169,6 +202,18 @@ public final class GroupRequests {
     }
 
     public Future<Map<TopicPartition, Long>> lag(String group) {
+        // A share group has no committed offsets.
+        return committedLag(group)
+                .compose(lag -> !lag.isEmpty()
+                        ? Future.succeededFuture(lag)
+                        : new ShareGroupRequests(brokers, operation, group, Map.of(), Map.of())
+                                .lag()
+                                .recover(failure -> failure instanceof UnsupportedVersionException
+                                        ? Future.succeededFuture(lag)
+                                        : Future.failedFuture(failure)));
+    }
+
+    private Future<Map<TopicPartition, Long>> committedLag(String group) {
         return committed(group).compose(committed -> ends(committed.keySet()).map(ends -> {
             Map<TopicPartition, Long> lag = new HashMap<>();
             committed.forEach((partition, offset) ->

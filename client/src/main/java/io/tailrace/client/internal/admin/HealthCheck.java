@@ -24,6 +24,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -67,16 +68,21 @@ public final class HealthCheck {
         brokers.overdueNodes().forEach(node -> checks.add(checkOverdue(node)));
         Future<Void> reached = Retries.within(vertx, TIMEOUT, brokers.reach());
         Future<List<String>> stalls = lifecycle.stalls(TIMEOUT);
+        Future<List<Reading>> shared = lifecycle.readingWithLag(TIMEOUT);
         return Future.join(
                         Future.join(checks),
                         reached,
                         stalls,
+                        shared,
                         Retries.within(vertx, TIMEOUT, brokers.retryRefusedLogin()))
                 .transform(done -> Future.succeededFuture(health(
                         checks.stream().anyMatch(Future::succeeded) ? null : reached.cause(),
                         stalls.result(),
-                        reading.stream()
-                                .map(one -> withLag(one, ends.getOrDefault(one.partition(), UNKNOWN)))
+                        Stream.concat(
+                                        reading.stream()
+                                                .filter(one -> one.position() >= 0)
+                                                .map(one -> withLag(one, ends.getOrDefault(one.partition(), UNKNOWN))),
+                                        shared.result().stream())
                                 .toList())));
     }
 

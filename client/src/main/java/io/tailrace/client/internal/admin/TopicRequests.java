@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -42,6 +43,7 @@ import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
@@ -54,12 +56,13 @@ public final class TopicRequests {
 
     public static final byte TOPIC = 2;
     public static final byte NODE = 4;
+    public static final byte GROUP = 32;
 
     private static final int CREATE_VERSION = 7;
     private static final int DELETE_VERSION = 5;
     private static final int CREATE_PARTITIONS_VERSION = 3;
     private static final int DELETE_RECORDS_VERSION = 2;
-    private static final int DESCRIBE_CONFIGS_VERSION = 4;
+    static final int DESCRIBE_CONFIGS_VERSION = 4;
     private static final int ALTER_CONFIGS_VERSION = 1;
     private static final int TIMEOUT_MS = 30_000;
     private static final byte SET = 0;
@@ -199,19 +202,32 @@ public final class TopicRequests {
     }
 
     public Future<Map<String, String>> settings(byte type, String name) {
+        return describeSettings(type, name, () -> connectionFor(type, name)).map(TopicRequests::values);
+    }
+
+    Future<List<DescribeConfigsResourceResult>> describeSettings(
+            byte type, String name, Supplier<Future<Connection>> whom) {
         return requests.<DescribeConfigsResponseData>ask(
-                        () -> connectionFor(type, name),
-                        new DescribeConfigsRequestData()
-                                .setResources(List.of(new DescribeConfigsResource()
-                                        .setResourceType(type)
-                                        .setResourceName(name)
-                                        .setConfigurationKeys(null))),
+                        whom,
+                        describeRequest(type, name),
                         DESCRIBE_CONFIGS_VERSION,
                         response -> firstError(
                                 response.results().stream(), it -> refusal(it.errorCode(), it.errorMessage())))
-                .map(response -> response.results().get(0).configs().stream()
-                        .filter(setting -> setting.value() != null)
-                        .collect(Collectors.toMap(setting -> setting.name(), setting -> setting.value())));
+                .map(response -> response.results().get(0).configs());
+    }
+
+    static DescribeConfigsRequestData describeRequest(byte type, String name) {
+        return new DescribeConfigsRequestData()
+                .setResources(List.of(new DescribeConfigsResource()
+                        .setResourceType(type)
+                        .setResourceName(name)
+                        .setConfigurationKeys(null)));
+    }
+
+    static Map<String, String> values(List<DescribeConfigsResourceResult> settings) {
+        return settings.stream()
+                .filter(setting -> setting.value() != null)
+                .collect(Collectors.toMap(setting -> setting.name(), setting -> setting.value()));
     }
 
     public Future<Void> change(byte type, String name, Map<String, Optional<String>> changes) {

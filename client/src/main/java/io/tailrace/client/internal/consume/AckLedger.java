@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks the unacknowledged records of one partition, the offset that may be committed, and whether this member still owns the
  * partition. It has a lock, because the application acknowledges records on any thread.
  */
-public final class AckLedger {
+public final class AckLedger implements Claim {
 
     /** @param acknowledgements the number of acknowledgements that the commit includes */
     record Commit(long offset, String metadata, long acknowledgements) {}
@@ -154,6 +154,7 @@ public final class AckLedger {
      *
      * @return false if the partition is being revoked; its next owner starts with this record
      */
+    @Override
     public boolean begin() {
         return begin(1);
     }
@@ -167,6 +168,7 @@ public final class AckLedger {
     }
 
     /** Acknowledges a record. Returns false if the partition is lost. */
+    @Override
     public boolean acknowledged(long offset) {
         boolean isLast;
         synchronized (this) {
@@ -220,6 +222,7 @@ public final class AckLedger {
     }
 
     /** Notes that the application has stopped working on a record without acknowledging it. */
+    @Override
     public void giveUp() {
         boolean isLast;
         synchronized (this) {
@@ -232,6 +235,7 @@ public final class AckLedger {
     }
 
     /** Notes that a record waits for a retry. */
+    @Override
     public void suspend() {
         synchronized (this) {
             suspended++;
@@ -240,6 +244,7 @@ public final class AckLedger {
     }
 
     /** Like {@link #begin()}, for a suspended record. */
+    @Override
     public synchronized boolean resume() {
         suspended--;
         return begin();
@@ -300,6 +305,7 @@ public final class AckLedger {
     }
 
     /** Completes when the partition is lost, or its revocation has timed out. */
+    @Override
     public Future<Void> cancelled() {
         return cancelled.future();
     }
@@ -353,6 +359,7 @@ public final class AckLedger {
         return new Commit(position(), finished.encode(position(), maxChars), acknowledgements);
     }
 
+    @Override
     public synchronized boolean isLost() {
         return isLost;
     }

@@ -260,14 +260,19 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
                         .formatted(settings.group(), partition, mine.ledger().position(), stalledMs / 1_000));
             }
         });
+        return unlessBlocked(bridge.own(), user, settings.group(), timeout, stalls);
+    }
+
+    /** Returns the stalls, or their cause if the application's event loop is blocked. */
+    static Future<List<String>> unlessBlocked(
+            Context own, Context user, String group, Duration timeout, List<String> stalls) {
         if (!user.isEventLoopContext()) {
             return Future.succeededFuture(stalls); // work may block a worker
         }
-        Future<Void> probe =
-                Future.future(ran -> user.runOnContext(there -> bridge.own().runOnContext(back -> ran.complete())));
-        return Retries.within(vertx, timeout, probe)
+        Future<Void> probe = Future.future(ran -> user.runOnContext(there -> own.runOnContext(back -> ran.complete())));
+        return Retries.within(own.owner(), timeout, probe)
                 .map(stalls)
-                .otherwise(List.of("group " + settings.group() + " makes no progress: its event loop is blocked"));
+                .otherwise(List.of("group " + group + " makes no progress: its event loop is blocked"));
     }
 
     @Override

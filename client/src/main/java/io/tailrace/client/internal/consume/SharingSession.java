@@ -6,21 +6,28 @@ import io.tailrace.client.internal.net.Connections.Use;
 import io.tailrace.client.internal.records.PackedRecords;
 import io.tailrace.client.internal.records.RawRecord;
 import io.tailrace.client.internal.records.RawRecords;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgePartition;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopic;
@@ -35,6 +42,7 @@ import org.apache.kafka.common.message.ShareFetchResponseData.AcquiredRecords;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The share session of a member with one broker: it fetches records and sends their acknowledgements. Only one request
@@ -51,155 +59,171 @@ public final class SharingSession {
     private static final int VERSION = 2;
     private static final int FINAL_EPOCH = -1;
     private static final byte RECORD_LIMIT = 1;
-    private static final int WAIT_MS = 500;
 
-    /**
-     * The maximum wait of a fetch while the application holds records. It is short, because acknowledgements cannot be
-     * sent while a fetch is in flight.
-     */
-    private static final int SHORT_WAIT_MS = 50;
-
-    private static final int MAX_RECORDS = 100;
     private static final int MAX_BYTES = 1 << 20;
+    private static final long ERROR_PAUSE_MS = 100;
 
-    /** A record that the broker has locked for this member. */
-    public final class Acquired {
-
-        private final TopicPartition partition;
-        private final Uuid topic;
-        private final RawRecord record;
-        private final int deliveries;
-        private final int connection;
-        private boolean isAcknowledged;
-
-        private Acquired(TopicPartition partition, Uuid topic, RawRecord record, int deliveries) {
-            this.partition = partition;
-            this.topic = topic;
-            this.record = record;
-            this.deliveries = deliveries;
-            this.connection = connections;
-        }
-
-        public RawRecord record() {
-            return record;
-        }
-
-        public int deliveries() {
-            return deliveries;
-        }
-
-        /** Notes that the application will not get this record. The end of the session releases it. */
-        public void abandon() {
-            if (!isAcknowledged && connection == connections) {
-                isAcknowledged = true;
-                open--;
-            }
-        }
-
-        public void acknowledge(byte type, Promise<Void> confirmed) {
-            if (isAcknowledged || connection != connections) {
-                confirmed.fail(new InvalidRecordStateException(
-                        isAcknowledged
-                                ? "the record is already accepted, released or rejected"
-                                : "the lock was lost with the connection; the record is delivered again"));
-                return;
-            }
-            if (type != RENEW) {
-                isAcknowledged = true;
-                open--;
-            }
-            acknowledgements.add(new Acknowledgement(partition, topic, record.offset(), type, confirmed));
-            scheduleNext();
+    /** @param stored completes with false if the lock is lost */
+    private record Acknowledgement(LockedRecord.Id id, byte type, Promise<Boolean> stored) {
+        long offset() {
+            return id.offset();
         }
     }
 
-    private record Acknowledgement(
-            TopicPartition partition, Uuid topic, long offset, byte type, Promise<Void> confirmed) {}
-
-    private final Vertx vertx;
     private final Brokers brokers;
     private final SharingMember member;
     private final int node;
     private final Use use = new Use("share", true);
     private final Map<TopicPartition, Uuid> inSession = new HashMap<>();
+
+    /** The locked records that the application has not accepted, released or rejected. */
+    private final Map<LockedRecord.Id, LockedRecord> locks = new HashMap<>();
+
+    /** A request may name an offset only once, so a later acknowledgement replaces a renewal. */
+    private final Map<LockedRecord.Id, Acknowledgement> unsent = new LinkedHashMap<>();
+
+    /** One lost lock makes a broker refuse all acknowledgements of its partition. These are the halves of such requests. */
+    private final Deque<List<Acknowledgement>> refused = new ArrayDeque<>();
+
     private Map<TopicPartition, Uuid> wanted = Map.of();
-    private List<Acknowledgement> acknowledgements = new ArrayList<>();
-
-    /**
-     * The number of connections lost so far, which identifies the current one. A record's lock ends with the connection
-     * on which it was acquired.
-     */
-    private int connections;
-
     private int epoch;
-    private int open;
+    private int reserved;
+    private int lockMs;
+    private long renewedMs;
+    private long fetchedMs;
+    private long pausedUntilMs;
+    private boolean hadRecords;
+
+    /** Fetches and acknowledgements take turns, so that neither can starve the other. */
+    private boolean isTurnOfFetch;
+
     private boolean isInFlight;
-    private boolean isScheduled;
     private boolean isClosed;
 
-    SharingSession(Vertx vertx, Brokers brokers, SharingMember member, int node) {
-        this.vertx = vertx;
+    SharingSession(Brokers brokers, SharingMember member, int node) {
         this.brokers = brokers;
         this.member = member;
         this.node = node;
     }
 
-    /** Returns the number of records that the application has not accepted, released or rejected. */
-    int open() {
-        return open;
-    }
-
     void want(Map<TopicPartition, Uuid> partitions) {
         wanted = partitions;
-        scheduleNext();
     }
 
-    /** Schedules the next request in a later task, so that consecutive acknowledgements share it. */
-    void scheduleNext() {
-        if (!isScheduled && !isClosed) {
-            isScheduled = true;
-            vertx.getOrCreateContext().runOnContext(go -> {
-                isScheduled = false;
-                sendNext();
-            });
-        }
+    boolean hasPartitions() {
+        return !wanted.isEmpty();
     }
 
-    private void sendNext() {
-        if (isInFlight || isClosed) {
-            return;
-        }
-        if (!acknowledgements.isEmpty()) {
-            acknowledge(epoch);
-        } else if (member.wantsRecords() && !(wanted.isEmpty() && inSession.isEmpty())) {
-            fetch();
-        }
+    /** Returns the number of records that the fetch in flight may lock. */
+    int reserved() {
+        return reserved;
+    }
+
+    boolean isIdle() {
+        return !isInFlight && !hasAcknowledgements();
+    }
+
+    private boolean hasAcknowledgements() {
+        return !unsent.isEmpty() || !refused.isEmpty();
+    }
+
+    FetchCredit.Source source(long nowMs) {
+        boolean isFree =
+                !isInFlight && nowMs >= pausedUntilMs && (!hasAcknowledgements() || isTurnOfFetch && hadRecords);
+        return new FetchCredit.Source(node, isFree, hadRecords, !locks.isEmpty(), fetchedMs);
     }
 
     // Acknowledgements
 
-    private Future<Void> acknowledge(int withEpoch) {
-        List<Acknowledgement> now = acknowledgements;
-        acknowledgements = new ArrayList<>();
+    void hold(LockedRecord record) {
+        if (locks.isEmpty()) {
+            renewedMs = SteadyClock.nowMs();
+        }
+        locks.put(record.id, record);
+        record.session = this;
+    }
+
+    int lockMs() {
+        return lockMs;
+    }
+
+    void untrack(LockedRecord record) {
+        locks.remove(record.id, record);
+    }
+
+    void drop(LockedRecord record) {
+        untrack(record);
+        record.session = null;
+    }
+
+    void acknowledge(LockedRecord.Id id, byte type, Promise<Boolean> stored) {
+
+        Acknowledgement replaced = unsent.put(id, new Acknowledgement(id, type, stored));
+        if (replaced != null) {
+            stored.future().onComplete(done -> replaced.stored().handle(done));
+        }
+    }
+
+    /** Renews all locks after a third of their duration. */
+    void renewIfDue(long nowMs) {
+        if (lockMs > 0 && nowMs - renewedMs >= lockMs / 3) {
+            renewedMs = nowMs;
+            locks.keySet().forEach(id -> unsent.putIfAbsent(id, new Acknowledgement(id, RENEW, Promise.promise())));
+        }
+    }
+
+    void sendAcknowledgements() {
+        if (!isInFlight && hasAcknowledgements()) {
+            var unused = send(epoch, refused.isEmpty() ? takeUnsent() : refused.remove());
+        }
+    }
+
+    private List<Acknowledgement> takeUnsent() {
+        List<Acknowledgement> all = new ArrayList<>(unsent.values());
+        unsent.clear();
+        return all;
+    }
+
+    /** The result never fails; each acknowledgement gets its own outcome. */
+    private Future<Void> send(int withEpoch, List<Acknowledgement> all) {
         isInFlight = true;
+        isTurnOfFetch = true;
         return brokers.node(node, use)
-                .compose(connection -> connection.<ShareAcknowledgeResponseData>ask(request(withEpoch, now), VERSION))
-                .onComplete(done -> {
+                .compose(connection -> connection.<ShareAcknowledgeResponseData>ask(request(withEpoch, all), VERSION))
+                .transform(done -> {
                     isInFlight = false;
-                    if (done.succeeded() && done.result().errorCode() == Errors.NONE.code()) {
-                        epoch++;
-                        response(now, done.result());
-                        scheduleNext();
+                    Throwable failure = done.failed()
+                            ? done.cause()
+                            : failure(done.result().errorCode(), done.result().errorMessage());
+                    if (failure == null) {
+                        advance(done.result().acquisitionLockTimeoutMs());
+                        byPartition(all)
+                                .forEach((partition, some) ->
+                                        complete(partition, some, error(done.result(), partition)));
                     } else {
-                        Throwable why = done.failed()
-                                ? done.cause()
-                                : Errors.forCode(done.result().errorCode())
-                                        .exception(done.result().errorMessage());
-                        now.forEach(each -> each.confirmed().fail(why));
-                        lose(why);
+                        refused.add(all);
+                        lose(failure);
                     }
-                })
-                .mapEmpty();
+                    member.schedule();
+                    return Future.succeededFuture();
+                });
+    }
+
+    private static @Nullable Throwable failure(short code, @Nullable String message) {
+        return code == Errors.NONE.code() ? null : Errors.forCode(code).exception(message);
+    }
+
+    private void advance(int reportedLockMs) {
+        epoch = epoch == Integer.MAX_VALUE ? 1 : epoch + 1;
+        lockMs = reportedLockMs > 0 ? reportedLockMs : lockMs;
+    }
+
+    private static Map<TopicIdPartition, List<Acknowledgement>> byPartition(List<Acknowledgement> all) {
+        Map<TopicIdPartition, List<Acknowledgement>> byPartition = new HashMap<>();
+        all.forEach(each -> byPartition
+                .computeIfAbsent(each.id().partition(), first -> new ArrayList<>())
+                .add(each));
+        return byPartition;
     }
 
     private ShareAcknowledgeRequestData request(int withEpoch, List<Acknowledgement> all) {
@@ -208,11 +232,7 @@ public final class SharingSession {
                 .setMemberId(member.id())
                 .setShareSessionEpoch(withEpoch)
                 .setIsRenewAck(all.stream().anyMatch(each -> each.type() == RENEW));
-        Map<TopicIdPartition, List<Acknowledgement>> byPartition = new HashMap<>();
-        all.forEach(each -> byPartition
-                .computeIfAbsent(new TopicIdPartition(each.topic(), each.partition()), first -> new ArrayList<>())
-                .add(each));
-        byPartition.forEach((partition, mine) -> {
+        byPartition(all).forEach((partition, mine) -> {
             AcknowledgePartition to = new AcknowledgePartition().setPartitionIndex(partition.partition());
             mine.sort(Comparator.comparingLong(Acknowledgement::offset));
             AcknowledgementBatch row = null;
@@ -236,31 +256,52 @@ public final class SharingSession {
         return request;
     }
 
-    private void response(List<Acknowledgement> all, ShareAcknowledgeResponseData response) {
-        Set<TopicPartition> moved = new HashSet<>();
-        for (Acknowledgement each : all) {
-            Errors error = error(response, each);
-            if (error == Errors.NONE) {
-                each.confirmed().complete();
-            } else {
-                each.confirmed().fail(error.exception());
+    private void complete(TopicIdPartition partition, List<Acknowledgement> all, Errors error) {
+        boolean mayBeOneRecord = error == Errors.INVALID_RECORD_STATE || error == Errors.INVALID_REQUEST;
+        if (error == Errors.NONE) {
+            all.forEach(each -> each.stored().complete(true));
+        } else if (mayBeOneRecord && all.size() > 1 && !isClosed) {
+            refused.add(all.subList(0, all.size() / 2));
+            refused.add(all.subList(all.size() / 2, all.size()));
+        } else if (error == Errors.INVALID_REQUEST && all.get(0).type() == RENEW) {
+            member.renewalRefused();
+            all.forEach(each -> each.stored().fail(error.exception()));
+        } else {
+            all.forEach(each -> fail(each, error.exception()));
+            if (!mayBeOneRecord) {
+                partitionFailed(partition, error);
             }
-            if (error == Errors.NOT_LEADER_OR_FOLLOWER) {
-                moved.add(each.partition());
-            }
-        }
-        if (!moved.isEmpty()) {
-            member.moved(moved);
         }
     }
 
-    private static Errors error(ShareAcknowledgeResponseData response, Acknowledgement acknowledgements) {
-        var topic = response.responses().find(acknowledgements.topic());
+    private void fail(Acknowledgement acknowledgement, Throwable cause) {
+        LockedRecord renewed = acknowledgement.type() == RENEW ? locks.get(acknowledgement.id()) : null;
+        if (renewed != null) {
+            lose(renewed);
+        }
+        member.unconfirmed(acknowledgement.id(), acknowledgement.type());
+        if (cause instanceof AuthorizationException) {
+            acknowledgement.stored().fail(cause);
+        } else {
+            acknowledgement.stored().complete(false);
+        }
+    }
+
+    private void partitionFailed(TopicIdPartition partition, Errors error) {
+        if (error == Errors.NOT_LEADER_OR_FOLLOWER || error == Errors.UNKNOWN_TOPIC_ID) {
+            List.copyOf(locks.values()).stream()
+                    .filter(record -> record.id.partition().equals(partition))
+                    .forEach(this::lose);
+        }
+        member.partitionFailed(partition.topicPartition(), error.exception());
+    }
+
+    private static Errors error(ShareAcknowledgeResponseData response, TopicIdPartition partition) {
+        var topic = response.responses().find(partition.topicId());
         return topic == null
                 ? Errors.NONE
                 : topic.partitions().stream()
-                        .filter(it -> it.partitionIndex()
-                                == acknowledgements.partition().partition())
+                        .filter(it -> it.partitionIndex() == partition.partition())
                         .map(it -> Errors.forCode(it.errorCode()))
                         .findFirst()
                         .orElse(Errors.NONE);
@@ -268,7 +309,7 @@ public final class SharingSession {
 
     // Fetching
 
-    private void fetch() {
+    void fetch(int maxRecords, int waitMs) {
         // A partition of a recreated topic is forgotten under the old id, and added under the new one.
         Set<TopicPartition> forgotten = new HashSet<>(inSession.keySet());
         forgotten.removeIf(partition -> Objects.equals(wanted.get(partition), inSession.get(partition)));
@@ -276,11 +317,11 @@ public final class SharingSession {
                 .setGroupId(member.group())
                 .setMemberId(member.id())
                 .setShareSessionEpoch(epoch)
-                .setMaxWaitMs(open > 0 ? SHORT_WAIT_MS : WAIT_MS)
+                .setMaxWaitMs(waitMs)
                 .setMinBytes(1)
                 .setMaxBytes(MAX_BYTES)
-                .setMaxRecords(MAX_RECORDS)
-                .setBatchSize(MAX_RECORDS)
+                .setMaxRecords(maxRecords)
+                .setBatchSize(maxRecords)
                 .setShareAcquireMode(RECORD_LIMIT);
         wanted.forEach((partition, id) -> {
             if (!id.equals(inSession.get(partition))) {
@@ -301,49 +342,57 @@ public final class SharingSession {
         inSession.keySet().removeAll(forgotten);
         inSession.putAll(wanted);
         isInFlight = true;
+        isTurnOfFetch = false;
+        reserved = maxRecords;
         brokers.node(node, use)
                 .compose(connection -> connection.<ShareFetchResponseData>ask(request, VERSION))
-                .onComplete(done -> {
-                    isInFlight = false;
-                    if (isClosed) {
-                        return;
-                    }
-                    if (done.failed()) {
-                        lose(done.cause());
-                    } else if (done.result().errorCode() != Errors.NONE.code()) {
-                        lose(Errors.forCode(done.result().errorCode())
-                                .exception(done.result().errorMessage()));
-                    } else {
-                        epoch++;
-                        take(done.result());
-                        scheduleNext();
-                    }
-                });
+                .onComplete(this::fetched);
+    }
+
+    private void fetched(AsyncResult<ShareFetchResponseData> done) {
+        isInFlight = false;
+        reserved = 0;
+        hadRecords = false;
+        fetchedMs = SteadyClock.nowMs();
+        if (isClosed) {
+            return;
+        }
+        Throwable failure = done.failed()
+                ? done.cause()
+                : failure(done.result().errorCode(), done.result().errorMessage());
+        if (failure == null) {
+            advance(done.result().acquisitionLockTimeoutMs());
+            take(done.result());
+        } else {
+            lose(failure);
+        }
+        member.schedule();
     }
 
     private void take(ShareFetchResponseData response) {
-        List<Acquired> got = new ArrayList<>();
-        Set<TopicPartition> moved = new HashSet<>();
-        Map.copyOf(inSession).forEach((partition, id) -> {
-            var topic = response.responses().find(id);
-            if (topic != null) {
-                for (PartitionData data : topic.partitions()) {
-                    if (data.partitionIndex() == partition.partition()) {
-                        if (data.errorCode() != Errors.NONE.code()) {
-                            moved.add(partition);
-                        } else if (data.records() instanceof MemoryRecords bytes && bytes.sizeInBytes() > 0) {
-                            unpack(partition, id, bytes, data.acquiredRecords(), got);
-                        }
-                    }
+        Map<Uuid, String> names = new HashMap<>();
+        inSession.forEach((partition, id) -> names.put(id, partition.topic()));
+        Set<TopicPartition> served = new HashSet<>(inSession.keySet());
+        for (var topic : response.responses()) {
+            String name = names.get(topic.topicId());
+            if (name == null) {
+                continue;
+            }
+            for (PartitionData data : topic.partitions()) {
+                TopicIdPartition partition = new TopicIdPartition(topic.topicId(), data.partitionIndex(), name);
+                if (data.errorCode() != Errors.NONE.code()) {
+                    served.remove(partition.topicPartition());
+                    partitionFailed(partition, Errors.forCode(data.errorCode()));
+                } else if (data.records() instanceof MemoryRecords bytes
+                        && !data.acquiredRecords().isEmpty()) {
+                    hadRecords = true;
+                    unpack(partition, bytes, data.acquiredRecords());
                 }
             }
-        });
-        if (!moved.isEmpty()) {
-            member.moved(moved);
         }
-        if (!got.isEmpty()) {
-            open += got.size();
-            member.arrived(got);
+        member.served(served);
+        if (!hadRecords && served.size() < inSession.size()) {
+            pausedUntilMs = fetchedMs + ERROR_PAUSE_MS; // a response with an error does not wait
         }
     }
 
@@ -351,33 +400,35 @@ public final class SharingSession {
      * Extracts the acquired records from the response's whole batches. An acquired offset without a record is
      * acknowledged as a gap.
      */
-    private void unpack(
-            TopicPartition partition,
-            Uuid topic,
-            MemoryRecords bytes,
-            List<AcquiredRecords> acquired,
-            List<Acquired> got) {
-        Map<Long, RawRecord> found = new HashMap<>();
-        long first = acquired.isEmpty() ? 0 : acquired.get(0).firstOffset();
-        PackedRecords packed = new PackedRecords(partition, first, Long.MAX_VALUE, bytes, List.of());
-        try {
-            List<RawRecords> unpacked = new ArrayList<>();
-            while (packed.hasMore()) {
+    private void unpack(TopicIdPartition partition, MemoryRecords bytes, List<AcquiredRecords> acquired) {
+        long end = acquired.get(acquired.size() - 1).lastOffset() + 1;
+        PackedRecords packed =
+                new PackedRecords(partition.topicPartition(), acquired.get(0).firstOffset(), end, bytes, List.of());
+        List<RawRecords> unpacked = new ArrayList<>();
+        boolean hasMore = true;
+        while (hasMore) {
+            try {
                 packed.unpack(Integer.MAX_VALUE, unpacked);
+                hasMore = packed.hasMore();
+            } catch (CorruptRecordException damaged) {
+                if (!member.skips(damaged) || !packed.skip()) {
+                    packed.close();
+                    member.fail(damaged);
+                    return;
+                }
             }
-            for (RawRecords some : unpacked) {
-                some.all().forEach(record -> found.put(record.offset(), RawRecord.of(some.origin(), record)));
-            }
-        } finally {
-            packed.close();
         }
+        packed.close();
+        Map<Long, Supplier<RawRecord>> found = new HashMap<>();
+        unpacked.forEach(some ->
+                some.all().forEach(record -> found.put(record.offset(), () -> RawRecord.copy(some.origin(), record))));
         for (AcquiredRecords range : acquired) {
             for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
-                RawRecord record = found.get(offset);
+                Supplier<RawRecord> record = found.get(offset);
                 if (record == null) {
-                    acknowledgements.add(new Acknowledgement(partition, topic, offset, GAP, Promise.promise()));
+                    acknowledge(new LockedRecord.Id(partition, offset, -1), GAP, Promise.promise());
                 } else {
-                    got.add(new Acquired(partition, topic, record, range.deliveryCount()));
+                    member.acquired(this, partition, record.get(), range.deliveryCount());
                 }
             }
         }
@@ -385,36 +436,33 @@ public final class SharingSession {
 
     // Closing
 
-    /**
-     * Resets the session after the broker has lost it or the connection has failed. The broker releases its records.
-     */
+    private void lose(LockedRecord record) {
+        drop(record);
+        member.lockLost(record);
+    }
+
+    /** Resets the session after the broker has lost it or the connection has failed. The broker releases its records. */
     private void lose(Throwable why) {
-        connections++;
         epoch = 0;
-        open = 0;
+        hadRecords = false;
+        pausedUntilMs = SteadyClock.nowMs() + ERROR_PAUSE_MS;
         inSession.clear();
-        List<Acknowledgement> left = acknowledgements;
-        acknowledgements = new ArrayList<>();
-        left.forEach(each -> each.confirmed().fail(why));
+        List.copyOf(locks.values()).forEach(this::lose);
+        refused.add(takeUnsent());
+        while (!refused.isEmpty()) {
+            refused.remove().forEach(each -> fail(each, why));
+        }
         // Closing the connection makes the broker release the locks at once.
         brokers.release(use);
         if (!isClosed) {
-            member.lost(this, why);
+            member.sessionLost(wanted.keySet(), why);
         }
     }
 
     /** Sends the remaining acknowledgements and closes the session. The broker releases all other records. */
     Future<Void> close() {
-        if (isClosed) {
-            return Future.succeededFuture();
-        }
         isClosed = true;
-        connections++;
-        open = 0;
-        Future<Void> closed = epoch == 0 ? Future.succeededFuture() : acknowledge(FINAL_EPOCH);
-        return closed.transform(any -> {
-            brokers.release(use);
-            return Future.succeededFuture();
-        });
+        Future<Void> closed = epoch == 0 ? Future.succeededFuture() : send(FINAL_EPOCH, takeUnsent());
+        return closed.andThen(any -> lose(new CancellationException("the stream has ended")));
     }
 }

@@ -40,6 +40,7 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
@@ -92,6 +93,7 @@ public enum Api {
     CONSUMER_GROUP_DESCRIBE(
             69, 0, ConsumerGroupDescribeResponseData::new, ConsumerGroupDescribeResponseData::throttleTimeMs),
     SHARE_GROUP_HEARTBEAT(76, 0, ShareGroupHeartbeatResponseData::new, ShareGroupHeartbeatResponseData::throttleTimeMs),
+    SHARE_GROUP_DESCRIBE(77, 0, ShareGroupDescribeResponseData::new, ShareGroupDescribeResponseData::throttleTimeMs),
     SHARE_FETCH(78, 0, ShareFetchResponseData::new, ShareFetchResponseData::throttleTimeMs),
     SHARE_ACKNOWLEDGE(79, 0, ShareAcknowledgeResponseData::new, ShareAcknowledgeResponseData::throttleTimeMs),
     DESCRIBE_SHARE_GROUP_OFFSETS(

@@ -49,6 +49,11 @@ public final class Lifecycle {
             return List.of();
         }
 
+        /** Completes the partitions for which {@link #reading} has no position. The result succeeds within the timeout. */
+        default Future<List<Reading>> readingWithLag(Duration timeout) {
+            return Future.succeededFuture(List.of());
+        }
+
         /** Describes the work of this stream that makes no progress. The result succeeds within the timeout. */
         default Future<List<String>> stalls(Duration timeout) {
             return Future.succeededFuture(List.of());
@@ -190,6 +195,13 @@ public final class Lifecycle {
 
     public List<Reading> reading() {
         return streams.stream().flatMap(stream -> stream.reading().stream()).toList();
+    }
+
+    public Future<List<Reading>> readingWithLag(Duration timeout) {
+        List<Future<List<Reading>>> all =
+                streams.stream().map(stream -> stream.readingWithLag(timeout)).toList();
+        return Future.all(all)
+                .map(done -> all.stream().flatMap(one -> one.result().stream()).toList());
     }
 
     public Future<List<String>> stalls(Duration timeout) {

@@ -25,6 +25,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.TimestampType;
@@ -78,8 +79,9 @@ final class ModelBroker {
                 group.heartbeat(socket.host(), (ConsumerGroupHeartbeatRequestData) message);
             case OFFSET_COMMIT -> group.commit((OffsetCommitRequestData) message);
             case OFFSET_FETCH -> group.fetch((OffsetFetchRequestData) message, writes::isUnstable);
+            case DESCRIBE_CONFIGS -> shares.configs();
             case SHARE_GROUP_HEARTBEAT -> shares.heartbeat();
-            case SHARE_FETCH -> shares.fetch(socket, scheduler.nowMs());
+            case SHARE_FETCH -> shares.fetch(socket, ((ShareFetchRequestData) message).maxRecords(), scheduler.nowMs());
             case SHARE_ACKNOWLEDGE -> shares.acknowledge(socket, (ShareAcknowledgeRequestData) message);
             case INIT_PRODUCER_ID, PRODUCE, ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, TXN_OFFSET_COMMIT, END_TXN ->
                 writes.handle(socket.host(), message);

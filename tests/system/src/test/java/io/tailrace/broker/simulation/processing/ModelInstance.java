@@ -14,6 +14,7 @@ import io.tailrace.client.OnFailure;
 import io.tailrace.client.OpenTransaction;
 import io.tailrace.client.Processing;
 import io.tailrace.client.RecordFormat;
+import io.tailrace.client.ShareGroup;
 import io.tailrace.client.SharedRecord;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.internal.runtime.VertxInternals;
@@ -63,6 +64,12 @@ final class ModelInstance {
         client = TailraceClient.create(
                 vertx, ClientOptions.of("model:1").withMaxFetchBytes(script.maxBufferedBytes / 4));
         var consumer = client.consumer(RecordFormat.strings(), new ByteArrayDeserializer());
+        if (script.processesShares) {
+            return consumer.process(ShareGroup.of("g", ModelBroker.INPUT), record -> work(List.of(record)))
+                    .inParallel(script.parallelism)
+                    .onFailure(OnFailure.retry(2, Duration.ofMillis(100)).then(OnFailure.deadLetter("dead")))
+                    .run();
+        }
         if (script.mode == Mode.SHARES) {
             return consumer.share("g", ModelBroker.INPUT)
                     .onItem()

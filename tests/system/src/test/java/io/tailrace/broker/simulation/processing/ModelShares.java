@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
@@ -28,6 +29,16 @@ final class ModelShares {
         this.contract = contract;
     }
 
+    ApiMessage configs() {
+        var result = new DescribeConfigsResponseData.DescribeConfigsResult();
+        Map.of("share.isolation.level", "read_committed", "share.auto.offset.reset", "earliest")
+                .forEach((key, value) -> result.configs()
+                        .add(new DescribeConfigsResponseData.DescribeConfigsResourceResult()
+                                .setName(key)
+                                .setValue(value)));
+        return new DescribeConfigsResponseData().setResults(List.of(result));
+    }
+
     ApiMessage heartbeat() {
         return new ShareGroupHeartbeatResponseData()
                 .setMemberEpoch(1)
@@ -41,8 +52,9 @@ final class ModelShares {
     }
 
     /** Returns null if no record is available. */
-    ApiMessage fetch(ModelSocket session, long nowMs) {
+    ApiMessage fetch(ModelSocket session, int maxRecords, long nowMs) {
         locks.values().removeIf(ModelSocket::isClosed);
+        int room = maxRecords;
         var topic =
                 new ShareFetchResponseData.ShareFetchableTopicResponse().setTopicId(ModelBroker.id(ModelBroker.INPUT));
         for (int partition = session.node(); partition < script.partitions; partition += ModelBroker.NODES) {
@@ -50,9 +62,10 @@ final class ModelShares {
                     .filter(input -> input.arrivalMs() <= nowMs
                             && !settled.contains(input.id())
                             && !locks.containsKey(input.id()))
-                    .limit(10)
+                    .limit(Math.min(10, room))
                     .toList();
             if (!free.isEmpty()) {
+                room -= free.size();
                 free.forEach(input -> locks.put(input.id(), session));
                 topic.partitions()
                         .add(new ShareFetchResponseData.PartitionData()

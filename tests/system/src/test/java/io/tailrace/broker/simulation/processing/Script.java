@@ -67,6 +67,10 @@ final class Script {
     static final int DEFAULT_METADATA_CHARS = 4_096;
 
     final Mode mode;
+
+    /** True if a share group is read by a processing, and not by a stream. */
+    final boolean processesShares;
+
     final Theme theme;
     final Ordering ordering;
     final int partitions;
@@ -81,6 +85,7 @@ final class Script {
     Script(long seed, SplittableRandom random) {
         mode = List.of(Mode.RECORDS, Mode.BATCHES, Mode.TRANSACTIONS, Mode.SHARES, Mode.RECORDS)
                 .get((int) (seed % 5));
+        processesShares = mode == Mode.SHARES && seed % 2 == 0;
         theme = mode == Mode.SHARES
                 ? Theme.FAILURES
                 : seed % 200 == 10 ? Theme.LONG_BACKLOG : Theme.values()[(int) (seed / 5 % 5)];
