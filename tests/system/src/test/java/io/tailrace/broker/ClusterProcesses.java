@@ -207,6 +207,18 @@ public final class ClusterProcesses implements AutoCloseable {
         process(node).kill();
     }
 
+    /** Signals all these nodes before it waits for one, so that none has the time to react to the end of another. */
+    public void killTogether(List<Integer> nodes) {
+        nodes.forEach(node -> process(node).sendKill());
+        nodes.forEach(this::kill);
+    }
+
+    /** Declares that the test fills the node's disk. A node that cannot write its metadata log may exit. */
+    public void expectFullDisk(int node) {
+        expectError(node, Harm.FULL_DISK.errors());
+        process(node).allowExitAfter("No space left on device");
+    }
+
     /** Stops the node cleanly, like {@code kill}. */
     public void stop(int node) {
         process(node).stop().orTimeout(90, TimeUnit.SECONDS).join();

@@ -81,6 +81,7 @@ final class DamagedStateIT {
 
     @Test
     @Tag("cluster")
+    @Causes(Harm.CORRUPT_LOG)
     void anIntactReplicaServesTheStateAndARestartForgetsNoRevocation() throws Exception {
         SoftAssertions softly = new SoftAssertions();
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 3);
@@ -141,6 +142,7 @@ final class DamagedStateIT {
     }
 
     @Test
+    @Causes(Harm.CORRUPT_LOG)
     void theOnlyReplicaServesNoDamagedStateUntilTheOperatorRemovesIt() throws Exception {
         List<String> topics = List.of(OFFSETS, SCHEMAS, REVOCATIONS);
         Path data = dir.resolve("node");
@@ -193,6 +195,7 @@ final class DamagedStateIT {
     }
 
     @Test
+    @Causes(Harm.CORRUPT_LOG)
     void theGatewayDeliversNoDamagedRecord() throws Exception {
         try (BrokerFixture broker = BrokerFixture.start(dir)) {
             broker.topic("news", 1);

@@ -21,7 +21,7 @@ public final class EmbeddedLog extends AppenderBase<ILoggingEvent> {
 
     private static final InheritableThreadLocal<String> OWNER = new InheritableThreadLocal<>();
 
-    private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    private final Logger root = rootLogger();
     private final String id = "node " + UUID.randomUUID();
     private final LineLayout layout = new LineLayout();
     private final StringBuilder text = new StringBuilder();
@@ -54,6 +54,13 @@ public final class EmbeddedLog extends AppenderBase<ILoggingEvent> {
         layout.start();
         start();
         root.addAppender(this);
+    }
+
+    /** SLF4J returns substitutes while another thread initializes it, which that thread does under this lock. */
+    private static Logger rootLogger() {
+        synchronized (LoggerFactory.class) {
+            return (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        }
     }
 
     /** Runs an action on behalf of the node. The threads that it creates, and theirs, belong to the node. */

@@ -51,6 +51,7 @@ final class NodeJudge {
 
     /** Returns the log's faults. Of those that differ only in numbers, it returns the first. */
     List<String> faultsIn(String log) {
+        Causes.Declared.ERRORS.get().forEach(this::expectError);
         Map<String, String> faults = new LinkedHashMap<>();
         NEXT_ENTRY.splitAsStream(log).forEach(entry -> kindsOf(entry)
                 .findFirst()

@@ -28,6 +28,7 @@ final class WatchedProcess {
 
     private final Path output;
     private final List<String> processFaults = new CopyOnWriteArrayList<>();
+    private final List<String> fatalErrors = new CopyOnWriteArrayList<>();
     private volatile Process process;
     private volatile boolean isExitPlanned;
     private volatile boolean hasProbe;
@@ -88,10 +89,17 @@ final class WatchedProcess {
         }
     }
 
-    void kill() {
+    void sendKill() {
         planExit();
         if (wasStarted()) {
-            process.destroyForcibly().onExit().orTimeout(30, TimeUnit.SECONDS).join();
+            process.destroyForcibly();
+        }
+    }
+
+    void kill() {
+        sendKill();
+        if (wasStarted()) {
+            process.onExit().orTimeout(30, TimeUnit.SECONDS).join();
         }
     }
 
@@ -112,19 +120,22 @@ final class WatchedProcess {
         });
     }
 
-    /** Accepts an exit of the current process, also one that has already happened. */
-    void expectExit() {
-        isExitPlanned = true;
+    /** Accepts each exit after an error with this text, for a fault that a node need not survive. */
+    void allowExitAfter(String error) {
+        fatalErrors.add(error);
     }
 
     int awaitExit() {
-        expectExit();
+        isExitPlanned = true;
         Eventually.until(() -> !isAlive());
         return process.exitValue();
     }
 
     private void planExit() {
-        if (wasStarted() && !isExitPlanned && !process.isAlive()) {
+        if (wasStarted()
+                && !isExitPlanned
+                && !process.isAlive()
+                && fatalErrors.stream().noneMatch(log().substring(earlierChars)::contains)) {
             List<String> lines = log().lines().toList();
             processFaults.add("an unplanned exit with the code " + process.exitValue() + ", after:\n"
                     + String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size())));

@@ -110,7 +110,7 @@ final class TlsMemoryIT {
                                 httpPort,
                                 identity,
                                 certificates.trusting("trusted", identity)));
-        List<String> command = NodeJvm.tailrace(flags);
+        List<String> command = NodeJvm.measured(flags);
         // Archived classes register their finalizers even when finalization is disabled, which then fails.
         command.removeIf(flag -> flag.matches("-XX:(AOTCache|SharedArchiveFile)=.*"));
         command.addAll(List.of("start", "--config", file.toString()));

@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
+import io.tailrace.broker.Harm;
 import io.tailrace.support.LogLines;
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,6 +105,7 @@ final class BackupFaultsIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_BACKUP)
     void findsAFlippedBitAndUploadsTheRecordsAgain() throws IOException {
         flipABit(backUpTwoTopics());
 
@@ -161,6 +164,7 @@ final class BackupFaultsIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_BACKUP)
     void replacesAMissingObjectWithoutWaitingForAVerification() throws IOException {
         Path second = backUpTwoTopics();
         try (BrokerFixture node = start("old")) {
@@ -174,6 +178,7 @@ final class BackupFaultsIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_BACKUP)
     void continuesFromAnEarlierCatalogIfTheNewestIsUnreadable() throws IOException {
         backUpTwoTopics();
         Files.write(objects("points").getLast(), new byte[0]);
@@ -188,6 +193,7 @@ final class BackupFaultsIT {
     }
 
     @Test
+    @Causes(errors = "a copy of this cluster writes to the backup")
     void aCopyOfTheDiskDoesNotWriteIntoTheOriginalsBackup() throws IOException {
         backUpTwoTopics();
         Backups.copy(dir.resolve("old"), dir.resolve("staging"));
@@ -222,6 +228,7 @@ final class BackupFaultsIT {
     }
 
     @Test
+    @Causes(errors = {"has disappeared", "were deleted before the backup got them"})
     void reportsALostStoreAndTheRecordsThatItMissedAndDoesNotCreateItAgain() throws Exception {
         backUpTwoTopics();
         try (BrokerFixture node = start("old");

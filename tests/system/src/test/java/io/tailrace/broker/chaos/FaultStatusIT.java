@@ -3,7 +3,9 @@ package io.tailrace.broker.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.Causes;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.Harm;
 import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.chaos.Anomaly.Kind;
 import io.tailrace.support.Eventually;
@@ -67,6 +69,7 @@ class FaultStatusIT {
     private Referee referee;
 
     @Test
+    @Causes({Harm.CORRUPT_LOG, Harm.FULL_DISK})
     void statusAndEventsNameEachFault() throws Exception {
         Path dir = Files.createDirectories(
                 Path.of("target", "chaos", "status-" + ProcessHandle.current().pid())

@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static io.tailrace.broker.StockClients.createTopics;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.Harm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -132,7 +133,6 @@ final class Nemesis {
     }
 
     private void start(int node) throws IOException {
-        cluster.kill(node); // forgets one that has ended by itself
         history.note("start node " + node);
         cluster.start(node, settings);
     }
@@ -317,6 +317,7 @@ final class Nemesis {
 
     private void fullDisk(int node) throws Exception {
         history.note("the disk is full: node " + node);
+        cluster.expectFullDisk(node);
         site.fill(node);
         rest(3_000, 15_000);
         if (random.nextInt(3) == 0) {
@@ -343,6 +344,7 @@ final class Nemesis {
             rotten.removeAll(elsewhere);
         }
         awaitClosedSegments(data);
+        cluster.expectError(node, Harm.CORRUPT_LOG.errors());
         cluster.kill(node);
         List<Path> closed = new ArrayList<>(SegmentCorruption.closedSegments(data, ChaosRun.TOPIC));
         closed.removeIf(segment -> rotten.stream().anyMatch(it -> it.isIn(segment)));

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /**
  * Finds warnings, errors and stack traces in the logs of nodes.
  *
- * <p>With {@code -Dtailrace.idle=true}, each of them fails the test. Nodes that share their cores with other tests really
+ * <p>With {@code -Dtailrace.idle=true}, each of them fails the test. Nodes on a busy build machine really
  * miss timeouts, and are right to warn of that and of its consequences. So by default, only a line that planned work
  * always causes fails: one that every node has logged, at a time when no node was stalled.
  */

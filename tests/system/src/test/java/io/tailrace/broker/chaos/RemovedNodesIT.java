@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static io.tailrace.broker.StockClients.createTopics;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.Causes;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.RunsAlone;
@@ -82,6 +83,7 @@ class RemovedNodesIT {
     }
 
     @Test
+    @Causes(errors = "unregistered")
     void aRunningObserverThatIsUnregisteredStopsAndJoinsAgain() throws Exception {
         String[] oneVoter = {"cluster.voters", "1", "cluster.begin.nodes", "1"};
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 2);
@@ -105,6 +107,7 @@ class RemovedNodesIT {
 
     @Test
     @DisabledOnOs(OS.WINDOWS) // it cannot suspend a process
+    @Causes(errors = "unregistered")
     void aHangingNodeThatIsUnregisteredStopsUnderAnotherController() throws Exception {
         String[] settings = {"cluster.begin.nodes", "3"};
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 4);
@@ -154,6 +157,7 @@ class RemovedNodesIT {
     }
 
     @Test
+    @Causes(errors = "meets another cluster")
     void nodesOfTwoClustersAreNotReadyAndSayWhy() throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 2)) {
             int port = FreePorts.one();

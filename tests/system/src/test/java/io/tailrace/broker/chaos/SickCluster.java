@@ -83,12 +83,8 @@ final class SickCluster implements AutoCloseable {
         site.cut(other, one);
     }
 
-    /** Uses one command, so that no node has the time to react to the end of another. */
     private void kill(List<Integer> nodes) {
-        List<String> command = new ArrayList<>(List.of("kill", "-KILL"));
-        nodes.forEach(node -> command.add(Long.toString(processes.pid(node))));
-        Shell.run(command.toArray(String[]::new));
-        nodes.forEach(processes::kill);
+        processes.killTogether(nodes);
         down.addAll(nodes);
     }
 

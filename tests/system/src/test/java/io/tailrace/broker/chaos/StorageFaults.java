@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.chaos;
 
+import io.tailrace.broker.Harm;
 import io.tailrace.support.Minio;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -103,6 +104,7 @@ final class StorageFaults {
 
     /** Spoils an object whose records have left the leader. The cluster must write it again from the backup, and name its offsets until then. */
     private void spoilObject(Random random, boolean isRemoved) throws Exception {
+        cluster.processes.expectError(Harm.DAMAGED_REMOTE_OBJECT.errors());
         TopicPartition partition = new TopicPartition(LogActivity.PAYMENTS, random.nextInt(2));
         Map.Entry<Long, String> object = referee.retry("an object of " + partition + " has left the leader", () -> {
             var found = objects(partition).floorEntry(cluster.offset(partition, OffsetSpec.earliestLocal()));
@@ -209,6 +211,7 @@ final class StorageFaults {
     }
 
     private void removeSegments(TopicPartition partition, int node) throws Exception {
+        cluster.processes.expectError(node, Harm.REMOVED_SEGMENTS.errors());
         long end = referee.retry("the end is known", () -> cluster.offset(partition, OffsetSpec.latest()));
         referee.await(partition + " has a new closed segment", () -> {
             List<Path> closed = closedSegments(node, partition);
@@ -245,6 +248,7 @@ final class StorageFaults {
 
     /** Damages a closed segment of a topic or a coordinator on one replica. It must be replaced without an operator. */
     void damageSegment(Random random) throws Exception {
+        cluster.processes.expectError(Harm.CORRUPT_LOG.errors());
         String topic = List.of(LogActivity.ORDERS, LogActivity.ORDERS, "__consumer_offsets", "__transaction_state")
                 .get(random.nextInt(4));
         TopicPartition partition = new TopicPartition(topic, random.nextInt(2));

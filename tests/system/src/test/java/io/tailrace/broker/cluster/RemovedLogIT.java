@@ -7,7 +7,9 @@ import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.Harm;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,6 +49,7 @@ final class RemovedLogIT {
     }
 
     @Test
+    @Causes(Harm.REMOVED_SEGMENTS)
     void aLeaderWhoseLogWasRemovedAfterACleanStopCopiesItAgain() throws Exception {
         CompletableFuture<Void> second = CompletableFuture.runAsync(() -> start(2), Thread::startVirtualThread);
         start(1);

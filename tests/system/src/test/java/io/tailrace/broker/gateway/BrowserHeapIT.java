@@ -38,7 +38,7 @@ final class BrowserHeapIT {
         List<String> jvm = new ArrayList<>(NodeJvm.SMALL);
         jvm.addAll(List.of("-XX:ActiveProcessorCount=2", "-XX:MarkSweepDeadRatio=0"));
 
-        node = GatewayNode.start(cluster, 1, NodeJvm.tailrace(jvm), null);
+        node = GatewayNode.start(cluster, 1, NodeJvm.measured(jvm), null);
         node.awaitHealthy();
         Crowd.prepare(node);
         crowd = new Crowd(node);

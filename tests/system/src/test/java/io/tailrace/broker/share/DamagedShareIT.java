@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
+import io.tailrace.broker.Harm;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -22,6 +24,7 @@ class DamagedShareIT {
 
     /** No CRC covers the base offset of a batch, so a changed one looks like a gap that compaction has left. */
     @Test
+    @Causes(Harm.CORRUPT_LOG)
     void aGroupSkipsNoRecordBecauseOfAChangedBaseOffset() throws Exception {
         try (BrokerFixture node = ShareClients.start(dir)) {
             ShareClients clients = new ShareClients(node);

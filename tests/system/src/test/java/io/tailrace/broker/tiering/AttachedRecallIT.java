@@ -11,6 +11,8 @@ import static io.tailrace.broker.tiering.Tiers.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
+import io.tailrace.broker.Harm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,6 +34,7 @@ final class AttachedRecallIT {
     private Path dir;
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void aRecallStopsOnlyAtATransactionWithoutItsMarker() throws Exception {
         Path object;
         try (BrokerFixture node = start("old");

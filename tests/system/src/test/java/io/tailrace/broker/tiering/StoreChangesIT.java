@@ -12,7 +12,9 @@ import static io.tailrace.broker.tiering.Tiers.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.Harm;
 import io.tailrace.broker.backups.Backups;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
@@ -127,6 +129,7 @@ final class StoreChangesIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void aTopicReturnsToAllReplicasBeforeItsObjectsAreDeleted() throws Exception {
         together(id -> start(id));
         try (Admin admin = nodes[0].admin()) {

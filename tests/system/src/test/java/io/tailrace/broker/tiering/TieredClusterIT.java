@@ -11,7 +11,9 @@ import static io.tailrace.broker.tiering.Tiers.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.Harm;
 import io.tailrace.support.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,6 +109,7 @@ final class TieredClusterIT {
     }
 
     @Test
+    @Causes(Harm.REMOVED_SEGMENTS)
     void aLeaderThatHasLostItsLogContinuesAfterTheStore() throws Exception {
         try (Admin admin = nodes[2].admin()) {
             NewTopic topic = new NewTopic("events", Map.of(0, List.of(1)))
@@ -127,6 +130,7 @@ final class TieredClusterIT {
     }
 
     @Test
+    @Causes(Harm.REMOVED_SEGMENTS)
     void aReplicaThatHasLostSegmentsIsCopiedAgain() throws Exception {
         try (Admin admin = nodes[2].admin()) {
             createOnTwoNodes(admin, "local.retention.bytes", "-2");

@@ -13,6 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
+import io.tailrace.broker.Harm;
 import io.tailrace.broker.backups.Backups;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,6 +50,7 @@ final class TieredDamageIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void missingAndDamagedObjectsAreUploadedAgainBeforeTheirSegmentsGo() throws Exception {
         try (BrokerFixture node = start("remote.storage.secret", "the secret of the tests");
                 Admin admin = node.admin()) {
@@ -71,6 +74,7 @@ final class TieredDamageIT {
     }
 
     @Test
+    @Causes(Harm.REMOVED_SEGMENTS)
     void theLastReplicaReportsRemovedSegmentsAndKeepsTheObjects() throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
@@ -102,6 +106,7 @@ final class TieredDamageIT {
 
     /** The CRC of a batch does not cover its leader epoch. */
     @Test
+    @Causes(Harm.CORRUPT_LOG)
     void aBatchWithAChangedEpochIsNotUploaded() throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
@@ -121,6 +126,7 @@ final class TieredDamageIT {
     }
 
     @Test
+    @Causes(errors = "which this node cannot serve")
     void aNodeWithoutItsStoreSaysSo() throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
@@ -137,6 +143,7 @@ final class TieredDamageIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void damageStaysInTheStatusAcrossRestartsUntilItIsRepaired() throws Exception {
         String problem = "events-0: offsets 3 to 5 cannot be read from the remote store";
         try (BrokerFixture node = start();
@@ -175,6 +182,7 @@ final class TieredDamageIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void aBackupPointsToTheDamagedStore() throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
@@ -191,6 +199,7 @@ final class TieredDamageIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void theScrubFindsDamageThatNobodyReads() throws Exception {
         try (BrokerFixture node = start("remote.storage.sweep.interval.ms", "1000");
                 Admin admin = node.admin()) {
@@ -208,6 +217,7 @@ final class TieredDamageIT {
     /** After the snapshot, one object is uploaded, or three. The restored node then uploads beyond them. */
     @ParameterizedTest
     @CsvSource({"7, 13", "13, 16"})
+    @Causes(Harm.REMOTE_STORE_AHEAD)
     void disksFromASnapshotDeleteNoNewerObject(int lostEnd, int restoredEnd) throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {

@@ -13,6 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
+import io.tailrace.broker.Harm;
 import io.tailrace.broker.backups.Backups;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Start;
@@ -61,6 +63,7 @@ final class TieredRepairIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void aNewBackupSkipsALostObjectAndCopiesItWhenItIsBack() throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
@@ -102,6 +105,7 @@ final class TieredRepairIT {
      * must return with its original bytes, and each object of the backup must be replaced.
      */
     @Test
+    @Causes({Harm.DAMAGED_REMOTE_OBJECT, Harm.DAMAGED_BACKUP})
     void eachStoreRepairsAnySingleObjectOfTheOther() throws Exception {
         Random random = new Random(SEED);
         try (BrokerFixture node = start(backups().settings());
@@ -186,6 +190,7 @@ final class TieredRepairIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void readersLearnThatRecordsAreLost() throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
@@ -221,6 +226,7 @@ final class TieredRepairIT {
     }
 
     @Test
+    @Causes(Harm.CORRUPT_LOG)
     void theBackupReportsACorruptLocalBatch() throws Exception {
         try (BrokerFixture node = start()) {
             node.topic("events", 1, topicSettings("remote.storage.enable", "false", "local.retention.bytes", "-2"));
@@ -234,6 +240,7 @@ final class TieredRepairIT {
     }
 
     @Test
+    @Causes(Harm.REMOVED_SEGMENTS)
     void aSegmentThatIsMissingInTheMiddleIsNeverSkipped() throws Exception {
         try (BrokerFixture node = start();
                 Admin admin = node.admin()) {
@@ -260,6 +267,7 @@ final class TieredRepairIT {
     }
 
     @Test
+    @Causes(Harm.CORRUPT_LOG)
     void aLostTransactionIndexStopsUploadsUntilItIsRebuilt() throws Exception {
         try (BrokerFixture node = start();
                 KafkaProducer<byte[], byte[]> producer = node.producer("transactional.id", "a")) {
