@@ -19,6 +19,7 @@ public final class MemoryAccount {
     private final long guaranteedBytes;
     private final long maxBytes;
     private final long headroomBytes;
+    private final long maxDebtBytes;
 
     /** A power of two. */
     private final long stepBytes;
@@ -35,6 +36,7 @@ public final class MemoryAccount {
         this.maxBytes = maxBytes;
         this.headroomBytes = kind.headroomBytes(heapBytes);
         this.stepBytes = Math.max(1, Long.highestOneBit(heapBytes / STEPS_PER_HEAP));
+        this.maxDebtBytes = heapBytes / 16;
         this.isCache = kind == MemoryUse.Kind.CACHE;
         this.lastLimit = new AtomicLong(maxBytes);
     }
@@ -94,6 +96,11 @@ public final class MemoryAccount {
 
     public boolean isOverLimit() {
         return !fits(0);
+    }
+
+    /** Returns true if this use exceeds its limit, and the node its ceiling by more than a sixteenth of the heap. */
+    public boolean endangersNode() {
+        return pool.get() < -maxDebtBytes && isOverLimit();
     }
 
     /** Charges bytes if they fit, and returns false otherwise. */

@@ -54,6 +54,10 @@ public final class BallastNode {
                     String[] words = line.split(" ", 2);
                     node.resize(MemoryUse.valueOf(words[0]), Integer.parseInt(words[1]));
                 }
+                System.gc();
+                long liveBytes = Runtime.getRuntime().totalMemory()
+                        - Runtime.getRuntime().freeMemory();
+                System.out.printf("planned: %d MiB; live: %d MiB%n", node.plan.usedBytes() >> 20, liveBytes >> 20);
                 Files.delete(orders);
             }
             Thread.sleep(50);

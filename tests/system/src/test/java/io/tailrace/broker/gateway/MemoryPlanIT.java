@@ -31,12 +31,15 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -77,6 +80,7 @@ final class MemoryPlanIT {
                 List.of(
                         "-Xmx256m",
                         "-Dlogback.configurationFile=logback.xml",
+                        "-ea:io.tailrace...",
                         "-XX:MaxDirectMemorySize=384m",
                         "-XX:+UseSerialGC",
                         "-XX:ActiveProcessorCount=2",
@@ -143,7 +147,21 @@ final class MemoryPlanIT {
             assertThat(crowd.open(subscriptions)).isNotNull();
         }
 
-        fillAll(crowd);
+        try (RawClient greedy = connect()) {
+            greedy.send(ApiKeys.API_VERSIONS, 0, 0, new ApiVersionsRequestData());
+            greedy.receive();
+            fillAll(crowd);
+            // An empty node would spend 50 MB on this request.
+            var partitions = new OffsetFetchRequestTopic()
+                    .setName("wide")
+                    .setPartitionIndexes(IntStream.range(0, 400_000).boxed().toList());
+            greedy.send(
+                    ApiKeys.OFFSET_FETCH,
+                    5,
+                    0,
+                    new OffsetFetchRequestData().setGroupId("first").setTopics(List.of(partitions)));
+            assertThat(greedy.isHungUpOn()).isTrue();
+        }
 
         assertThat(node.status()).contains("clients-refused", "planned memory");
         assertThat(crowd.open()).isNull();

@@ -85,7 +85,12 @@ final class HeapShare implements GuardedReader.Meter {
     @Override
     public boolean grants(int readCount) {
         checkCpuTime();
-        return need((long) readCount * BYTES_PER_READ);
+        boolean isGranted = need((long) readCount * BYTES_PER_READ);
+        // Waiting would not help, because other uses may keep their memory for good.
+        if (isGranted && neededBytes > SMALL_BYTES && heap.isOverdrawnBy(this) && heap.endangersNode()) {
+            throw new MalformedFrameException("needs more heap than this node has free; raise TAILRACE_HEAP");
+        }
+        return isGranted;
     }
 
     /**

@@ -72,6 +72,11 @@ public final class RequestBudget {
         return account.maxBytes();
     }
 
+    /** Returns true if not even one owner may exceed the budget any further. */
+    boolean endangersNode() {
+        return account.endangersNode();
+    }
+
     long limitBytes() {
         return account.limitBytes();
     }
