@@ -38,4 +38,5 @@ jobs:
             **/target/*-reports
             tests/system/target/simulation
             tests/system/target/chaos
+            tests/system/target/nodes
             !**/*.img

@@ -81,6 +81,7 @@ jobs:
           path: |
             **/target/*-reports
             tests/system/target/chaos
+            tests/system/target/nodes
             !**/*.img
           if-no-files-found: ignore
       - if: always() && matrix.result

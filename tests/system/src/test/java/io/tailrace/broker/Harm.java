@@ -10,7 +10,8 @@ public enum Harm {
             "a transaction marker is corrupt",
             "is corrupt; its coordinator serves no requests",
             "the log cannot be loaded here",
-            "CorruptLogException"),
+            ": cannot be compacted",
+            " is offline"),
     REMOVED_SEGMENTS(
             "segments were removed from the log here",
             "needs another replica's copy",

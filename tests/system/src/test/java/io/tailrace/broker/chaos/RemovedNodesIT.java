@@ -83,7 +83,7 @@ class RemovedNodesIT {
     }
 
     @Test
-    @Causes(errors = "unregistered")
+    @Causes(errors = "was taken out of the cluster")
     void aRunningObserverThatIsUnregisteredStopsAndJoinsAgain() throws Exception {
         String[] oneVoter = {"cluster.voters", "1", "cluster.begin.nodes", "1"};
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 2);
@@ -107,7 +107,7 @@ class RemovedNodesIT {
 
     @Test
     @DisabledOnOs(OS.WINDOWS) // it cannot suspend a process
-    @Causes(errors = "unregistered")
+    @Causes(errors = "was taken out of the cluster")
     void aHangingNodeThatIsUnregisteredStopsUnderAnotherController() throws Exception {
         String[] settings = {"cluster.begin.nodes", "3"};
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 4);

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -196,6 +197,9 @@ final class ClusterSlipsIT {
         for (int node : nodes) {
             mistake.make(sites.get(node - 1), copies.get(node - 1));
         }
+        if (!line.isEmpty()) {
+            cluster.expectError(line);
+        }
         long printed = cluster.printed(3).size();
         start(nodes);
         try {
@@ -205,6 +209,9 @@ final class ClusterSlipsIT {
             } else {
                 cluster.eventually(() ->
                         assertThat(cluster.printed(3).stream().skip(printed)).anyMatch(it -> it.contains(line)));
+                if (line.equals(NO_SECRET)) {
+                    IntStream.of(nodes).forEach(cluster::awaitExit);
+                }
             }
         } finally {
             stop(nodes);
