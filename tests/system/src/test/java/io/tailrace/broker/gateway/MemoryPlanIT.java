@@ -134,6 +134,7 @@ final class MemoryPlanIT {
     }
 
     private void overload(Crowd crowd, HealthyClients healthy) throws Exception {
+        assertThat(crowd.offer(Crowd.Kind.UNFINISHED_POST)).isTrue();
         List<RawSocket> uploaders = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             uploaders.add(crowd.open());

@@ -294,6 +294,7 @@ final class OverloadIT {
     @Test
     void onlyWritesThatNeedAnInodeWaitForOne() throws Exception {
         assumeTrue(hasOwnVolume, "needs user namespaces");
+        cluster.expectError(1, "No space left on device", "write failed, no space left");
         Path volume = Path.of("/proc/" + plain.pid() + "/root" + cluster.data(1));
         int others = Integer.parseInt(Command.of("stat", "-f", "-c", "%d", volume.toString())
                         .run()

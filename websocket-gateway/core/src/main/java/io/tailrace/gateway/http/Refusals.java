@@ -5,10 +5,13 @@ import io.tailrace.gateway.kafka.AdminException;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.protocol.HeapBudgetException;
+import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.StreamResetException;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.io.IOException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -33,6 +36,8 @@ public final class Refusals {
                 })
                 .errorHandler(413, ctx -> respond(ctx, ErrorCode.TOO_LARGE, "the body is too long"))
                 .errorHandler(504, ctx -> respond(ctx, ErrorCode.TIMED_OUT, "the cluster did not answer in time"))
+                // Vert.x reports a body that its client has abandoned with this status.
+                .errorHandler(200, Refusals::abandoned)
                 .errorHandler(500, Refusals::failed);
     }
 
@@ -50,6 +55,17 @@ public final class Refusals {
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining(", "));
+    }
+
+    private static void abandoned(RoutingContext ctx) {
+        Throwable failure = ctx.failure();
+        if (failure instanceof HttpClosedException
+                || failure instanceof StreamResetException
+                || failure instanceof IOException) {
+            LOG.debug("the client left before the end of its request", failure);
+        } else {
+            failed(ctx);
+        }
     }
 
     private static void failed(RoutingContext ctx) {
