@@ -32,7 +32,7 @@ tls:
   # For both: further host names and IP addresses, and the DNS domain of the Kubernetes cluster
   names: []
   clusterDomain: cluster.local
-  # Your own secret. Its file holds the private key (PKCS #8) and then the certificates, which must name NAME-clients and
+  # Your own secret. It has tls.key and tls.crt, or both in "file". The certificate must name NAME-clients and
   # *.NAME.NAMESPACE.svc.cluster.local. Jobs trust the file "ca", if it exists.
   secret: ""
   file: tls-combined.pem

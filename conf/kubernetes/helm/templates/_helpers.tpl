@@ -136,7 +136,9 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - { name: TAILRACE_NODE_STORAGE, value: none }
 {{- end }}
 {{- if (include "tailrace.tlsSecret" .) }}
-- { name: TAILRACE_SSL_KEYSTORE_LOCATION, value: "/etc/tailrace-tls/{{ .Values.tls.file }}" }
+{{- /* In a directory, a node finds tls-combined.pem, or else tls.key and tls.crt. */}}
+{{- $isEither := and .Values.tls.secret (eq .Values.tls.file "tls-combined.pem") }}
+- { name: TAILRACE_SSL_KEYSTORE_LOCATION, value: "/etc/tailrace-tls{{ if not $isEither }}/{{ .Values.tls.file }}{{ end }}" }
 - { name: TAILRACE_HTTP_SECURITY_PROTOCOL, value: ssl }
 {{- end }}
 {{- if (.Values.racks).enabled }}

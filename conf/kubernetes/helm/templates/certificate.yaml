@@ -1,6 +1,7 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */}}
 {{- /*
-Helm generates RSA keys as PKCS #1, and nodes read PKCS #8: the same key behind a DER header with two lengths and the
+Helm generates RSA keys as PKCS #1, and nodes before 0.7.0, which share the Secret during an upgrade, read only
+PKCS #8: the same key behind a DER header with two lengths and the
 algorithm. Templates cannot decode hexadecimal bytes, except as the path of a URL.
 */}}
 {{- define "tailrace.pkcs8" -}}

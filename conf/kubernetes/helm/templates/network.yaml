@@ -1,5 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 {{- $name := include "tailrace.name" . }}
+{{- /* A node serves HTTP without a login because port 9092 does. It cannot know that only the former is published. */}}
+{{- $outside := list "NodePort" "LoadBalancer" }}
+{{- if and (.Values.external).enabled (has ((.Values.services).http).type $outside) (not (has ((.Values.services).clients).type $outside)) }}
+{{- $set := dict }}
+{{- range $key, $value := .Values.config }}{{ $_ := set $set (print "TAILRACE_" ($key | upper | replace "." "_")) $value }}{{ end }}
+{{- range .Values.env }}{{ $_ := set $set .name (.value | default "unknown") }}{{ end }}
+{{- $needsLogin := or (hasPrefix "SASL" (.Values.external.protocol | default "SASL_SSL")) (eq (get $set "TAILRACE_LISTENER_NAME_EXTERNAL_SSL_CLIENT_AUTH") "required") }}
+{{- $needsCertificate := eq (get $set "TAILRACE_LISTENER_NAME_HTTP_SSL_CLIENT_AUTH" | default (get $set "TAILRACE_SSL_CLIENT_AUTH")) "required" }}
+{{- $isChosen := or (.Values.admin).secret $needsCertificate (ne (get $set "TAILRACE_HTTP_AUTHENTICATION" | default "auto") "auto") }}
+{{- if and $needsLogin (not $isChosen) }}
+{{- fail "services.http.type would publish the admin API without a login, although the external listener needs one. Set admin.secret, or http.authentication in config: basic, or none to serve everybody" }}
+{{- end }}
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata:

@@ -293,7 +293,9 @@ public final class Broker {
         HttpGate gate = new HttpGate(() -> core.live.get().http().reach());
         core.live.onChange(changed -> gate.update());
         return vertx.executeBlocking(Executors.callable(gate::update))
-                .compose(updated -> vertx.executeBlocking(this::loadHttps))
+                .compose(updated -> vertx.executeBlocking(() -> List.of(
+                        loadHttps(HttpConfig.WEB_SOCKET),
+                        config.http().browserPort().flatMap(it -> loadHttps(it.name())))))
                 .compose(https -> gateway.start(
                         peers,
                         view,
@@ -303,17 +305,17 @@ public final class Broker {
                                         gate,
                                         config.cluster().secret(),
                                         storage.claimed().getFirst().directoryId()),
-                                https),
+                                https.getFirst(),
+                                https.getLast()),
                         kafkaOverWebSockets(),
                         new GatewayDeployment.Telling(traffic, scrape, this::readiness, metrics.gateway())))
                 .onSuccess(port -> httpPort = port);
     }
 
-    /** Returns the TLS context of the HTTP ports, which follows the configuration, or empty if they do not encrypt. It blocks. */
-    private Optional<SslContext> loadHttps() {
-        return certificates
-                .context(HttpConfig.WEB_SOCKET, TlsContext.Role.HTTP_SERVER)
-                .map(it -> it.load().logEngine());
+    /** Returns the TLS context of an HTTP port, which follows the configuration, or empty if it does not encrypt. It blocks. */
+    private Optional<SslContext> loadHttps(String listener) {
+        return certificates.context(listener, TlsContext.Role.HTTP_SERVER).map(it -> it.load()
+                .logEngine());
     }
 
     private Future<?> stopGateway() {

@@ -7,6 +7,7 @@ import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
+import io.tailrace.broker.config.ListenerAddress;
 import io.tailrace.broker.gateway.LookupCalls;
 import io.tailrace.broker.gateway.NodeReads;
 import io.tailrace.broker.gateway.StreamCalls;
@@ -49,6 +50,7 @@ import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.presence.Audience;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.registry.SchemaRegistry;
+import io.tailrace.gateway.server.Listener;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.subscription.EndUsers;
 import io.tailrace.gateway.table.Tables;
@@ -69,6 +71,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -130,8 +133,9 @@ final class GatewayDeployment {
      * The access control and TLS settings of the gateway's HTTP port.
      *
      * @param tls absent if the port does not encrypt
+     * @param browserTls the same for the port for browsers
      */
-    record Door(Access access, Optional<SslContext> tls) {}
+    record Door(Access access, Optional<SslContext> tls, Optional<SslContext> browserTls) {}
 
     /** The node's monitoring data. */
     record Telling(Traffic traffic, Scrape scrape, Supplier<Future<List<String>>> readiness, GatewayMeters gateway) {}
@@ -145,17 +149,7 @@ final class GatewayDeployment {
     /** @return the port in use, if any is */
     Future<OptionalInt> start(Peers peers, MetadataView metadata, Door door, KafkaWebSockets kafka, Telling telling) {
         HttpConfig http = config.http();
-        GatewayConfig settings = new GatewayConfig(
-                config.node().id(),
-                http.host(),
-                http.port(),
-                http.registry().port(),
-                http.allowedOrigins(),
-                // As many may wait as are let in within a second.
-                new Admission.Terms(http.handshakesPerSecond(), http.handshakeBurst(), http.handshakesPerSecond()),
-                http.compresses(),
-                http.developmentTopic(),
-                door.tls());
+        GatewayConfig settings = settings(http, door);
         KeyIndexes indexes = keyIndexes(peers.logs(), metadata);
         Lookups keys = startLookups(peers, metadata, indexes);
         Visitor node = new Visitor(NodeApis.NODE, "", door.access());
@@ -209,6 +203,24 @@ final class GatewayDeployment {
                     return OptionalInt.of(bound.get());
                 })
                 .recover(failure -> withoutIt(http, failure));
+    }
+
+    private GatewayConfig settings(HttpConfig http, Door door) {
+        return new GatewayConfig(
+                config.node().id(),
+                http.host(),
+                http.port(),
+                http.registry().port(),
+                http.allowedOrigins(),
+                Stream.concat(config.listeners().advertised().stream(), http.advertised().stream())
+                        .map(ListenerAddress::host)
+                        .toList(),
+                // As many may wait as are let in within a second.
+                new Admission.Terms(http.handshakesPerSecond(), http.handshakeBurst(), http.handshakesPerSecond()),
+                http.compresses(),
+                http.developmentTopic(),
+                door.tls(),
+                http.browserPort().map(it -> new Listener.BrowserPort(it.host(), it.port(), door.browserTls())));
     }
 
     private KeyIndexes keyIndexes(LogShards logs, MetadataView metadata) {
@@ -272,6 +284,15 @@ final class GatewayDeployment {
     }
 
     private Future<OptionalInt> withoutIt(HttpConfig http, Throwable failure) {
+        if (http.browserPort().isPresent()) {
+            String registry = http.registry().port() > 0
+                    ? ", schema.registry.port=" + http.registry().port()
+                    : "";
+            return Future.failedFuture(new IOException(
+                    "cannot listen on one of http.port=" + http.port() + registry + " and http.browser.port="
+                            + http.browserPort().get().port() + ": " + failure.getMessage(),
+                    failure));
+        }
         if (http.registry().port() > 0) {
             return Future.failedFuture(new IOException(
                     "http.port and schema.registry.port: cannot listen on both " + http.host() + ":" + http.port()

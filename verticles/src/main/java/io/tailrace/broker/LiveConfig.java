@@ -72,7 +72,7 @@ final class LiveConfig implements Supplier<BrokerConfig> {
 
     /**
      * Reloads after any change of the broker configs. Setting a key to its old value counts too, because the file that
-     * it names may have changed.
+     * it names may have changed. {@link CertificateWatch} follows those of key stores and trust stores.
      */
     @SuppressWarnings("ReferenceEquality")
     private synchronized void onImage(ClusterImage image) {

@@ -295,6 +295,15 @@ final class CertificateFilesTest {
     }
 
     @Test
+    void aPasswordFileMayComeFromWindows() throws Exception {
+        Files.writeString(dir.resolve("password"), "\uFEFF" + PASSWORD + "\r\n");
+        settings.put("config.providers", "directory");
+        settings.put("ssl.key.password", "${directory:" + dir + ":password}");
+        start("aes.key ec.crt middle.crt");
+        assertServes("ec");
+    }
+
+    @Test
     void derAndPemCanBeCombined() throws Exception {
         settings.put(LOCATION, sample("ec.der key.der middle.crt"));
         start("empty");

@@ -2,6 +2,7 @@
 package io.tailrace.gateway;
 
 import io.netty.handler.ssl.SslContext;
+import io.tailrace.gateway.server.Listener;
 import io.tailrace.gateway.session.Admission;
 import java.util.List;
 import java.util.Optional;
@@ -12,6 +13,7 @@ import java.util.Optional;
  * @param port 0 to let the system choose one
  * @param registryPort a second port that serves only the schema registry; 0 for none
  * @param allowedOrigins other origins that may connect, as browsers write them ({@code https://example.org}); {@code *} for all
+ * @param advertisedHosts the node's own names, by which pages may call it
  * @param handshakes how fast each event loop opens WebSockets
  * @param compresses whether records are compressed for clients that offer it
  * @param developmentTopic the topic to which {@code GET /rest/api/producerMsg} writes; if absent, that route does not exist
@@ -23,7 +25,9 @@ public record GatewayConfig(
         int port,
         int registryPort,
         List<String> allowedOrigins,
+        List<String> advertisedHosts,
         Admission.Terms handshakes,
         boolean compresses,
         Optional<String> developmentTopic,
-        Optional<SslContext> tls) {}
+        Optional<SslContext> tls,
+        Optional<Listener.BrowserPort> browserPort) {}

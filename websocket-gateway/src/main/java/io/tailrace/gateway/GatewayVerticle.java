@@ -98,6 +98,7 @@ public final class GatewayVerticle extends VerticleBase {
         Listener.Rules rules = new Listener.Rules(
                 config.nodeId(),
                 config.allowedOrigins(),
+                config.advertisedHosts(),
                 config.handshakes(),
                 config.compresses(),
                 config.developmentTopic(),
@@ -119,7 +120,10 @@ public final class GatewayVerticle extends VerticleBase {
         listener = made;
         return made.listen(config.port() == 0 ? FREE_PORT : config.port(), config.host())
                 .onSuccess(onListening::accept)
-                .compose(bound -> made.listenForRegistry(config.registryPort(), config.host()));
+                .compose(bound -> made.listenForRegistry(config.registryPort(), config.host()))
+                .compose(bound -> Future.all(config.browserPort().stream()
+                        .map(made::listenForBrowsers)
+                        .toList()));
     }
 
     @Override

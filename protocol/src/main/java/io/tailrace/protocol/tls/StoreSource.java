@@ -75,12 +75,12 @@ public final class StoreSource {
         return new StoreSource(TRUST_STORE, properties);
     }
 
-    /** Trims the values, as Kafka does. */
+    /** Trims the values, as Kafka does. A password from a file that Windows has saved may begin with a byte-order mark. */
     private Map<String, String> select(Map<String, String> properties) {
         Map<String, String> own = new HashMap<>();
         properties.forEach((key, value) -> {
             if (value != null && (key.startsWith(prefix) || (prefix.equals(KEY_STORE) && key.equals(KEY_PASSWORD)))) {
-                own.put(key, value.trim());
+                own.put(key, value.replaceFirst("^\\uFEFF", "").trim());
             }
         });
         return own;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.gateway.TokenIssuer;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Golden;
@@ -71,6 +72,7 @@ final class TransportsIT {
     private static TokenIssuer issuer;
     private static HttpServer backend;
     private static Chromium browser;
+    private static int browserPort;
     private static int topics;
 
     private record Site(int port, boolean hasWebSockets) {}
@@ -82,7 +84,9 @@ final class TransportsIT {
                 .filter(File::canExecute)
                 .findFirst();
         assumeTrue(nginx.isPresent(), "nginx is not installed");
-        issuer = TokenIssuer.start(dir.resolve("data"));
+        browserPort = FreePorts.one();
+        issuer = TokenIssuer.of(BrokerFixture.start(
+                dir.resolve("data"), "http.authentication", "basic", "http.browser.port", "" + browserPort));
         backend = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         backend.createContext("/", TransportsIT::serve);
         backend.start();
@@ -92,10 +96,13 @@ final class TransportsIT {
         assertThat(printed.find()).isTrue();
         Map<String, String> guides = new LinkedHashMap<>();
         guides.put(printed.group(1), "");
-        String former = Matcher.quoteReplacement("location ~ " + ROUTES_OF_0_3_0);
-        guides.putIfAbsent(printed.group(1).replaceFirst("location ~ \\S+", former), " with the routes of 0.3.0");
+        String former = Matcher.quoteReplacement("location /v1/ { return 404; } location ~ " + ROUTES_OF_0_3_0);
+        guides.putIfAbsent(
+                printed.group(1).replaceFirst("location ~ \\S+", former).replace(":8081;", ":8080;"),
+                " with the routes of 0.3.0");
         for (Map.Entry<String, String> guide : guides.entrySet()) {
-            String blocking = guide.getKey().replace("v1/socket|", "");
+            String blocking =
+                    guide.getKey().replace("location / {", "location = /v1/socket { return 404; } location / {");
             SITES.add(Named.of("WebSocket" + guide.getValue(), new Site(proxy(nginx.get(), guide.getKey()), true)));
             SITES.add(Named.of("fallback" + guide.getValue(), new Site(proxy(nginx.get(), blocking), false)));
         }
@@ -111,6 +118,7 @@ final class TransportsIT {
                 home.resolve("nginx.conf"),
                 config.replace(":8088;", ":" + port + ";")
                         .replace(":8089;", ":" + backend.getAddress().getPort() + ";")
+                        .replace(":8081;", ":" + browserPort + ";")
                         .replace(":8080;", ":" + issuer.broker().httpPort() + ";"));
         PROXIES.add(new ProcessBuilder(
                         nginx.getPath(),

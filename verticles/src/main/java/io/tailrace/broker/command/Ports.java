@@ -111,6 +111,9 @@ record Ports(BrokerConfig config) {
             if (config.http().registry().port() > 0) {
                 lines.add(config.http().registry().port() + " schema registry" + text);
             }
+            config.http()
+                    .browserPort()
+                    .ifPresent(it -> lines.add(it.port() + " browsers" + where(it.host()) + "token" + safeguards(it)));
         }
         config.cluster()
                 .listener()

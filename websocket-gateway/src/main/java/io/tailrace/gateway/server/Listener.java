@@ -31,12 +31,15 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.impl.HttpServerConnection;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.net.JksOptions;
 import io.vertx.ext.web.Router;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +66,8 @@ public final class Listener {
     private final GatewayMemory memory;
     private final HttpServer server;
     private final Supplier<HttpServer> registryServers;
-    private volatile @Nullable HttpServer registryServer;
+    private final Function<BrowserPort, HttpServer> browserServers;
+    private final List<HttpServer> otherServers = new CopyOnWriteArrayList<>();
     private final KafkaSockets.Loop kafka;
     private final Admission admission;
     private final Limits limits = Limits.defaults();
@@ -82,11 +86,20 @@ public final class Listener {
     public record Rules(
             int nodeId,
             List<String> allowedOrigins,
+            List<String> advertisedHosts,
             Admission.Terms handshakes,
             boolean compresses,
             Optional<String> developmentTopic,
             Optional<SslContext> tls,
-            Access access) {}
+            Access access) {
+
+        OriginPolicy origins(String boundHost) {
+            return new OriginPolicy(boundHost, allowedOrigins, advertisedHosts, access.requiresLogin());
+        }
+    }
+
+    /** The port that has only the routes for browsers. */
+    public record BrowserPort(String host, int port, Optional<SslContext> tls) {}
 
     /** Creates the HTTP server. It must be called on the Vert.x context that will serve the connections. */
     public Listener(Vertx vertx, String host, Rules rules, MetadataView metadata, Served served) {
@@ -122,15 +135,32 @@ public final class Listener {
                 rules.compresses() ? new Inflate() : null);
         served.loop().users().revocations().onChange(() -> context.runOnContext(here -> pingTimer.recheck()));
         shared.topics().onRulesChange(() -> context.runOnContext(here -> pingTimer.recheck()));
-        HttpSite.Rules whom = new HttpSite.Rules(
-                rules.access(), new OriginPolicy(host, rules.allowedOrigins()), rules.developmentTopic());
+        HttpSite.Rules whom = new HttpSite.Rules(rules.access(), rules.origins(host), rules.developmentTopic());
         Handshakes handshakes = new Handshakes(vertx, shared, admission, whom.origins(), served.kafka());
         Router router = HttpSite.router(vertx, shared, whom, served);
         RegistrySite registry = new RegistrySite(vertx, shared.authenticator(), whom, served.registry());
         this.registryServers = () -> vertx.createHttpServer(options(rules.tls()))
                 .connectionHandler(onConnection)
                 .requestHandler(registry::handle);
-        server.requestHandler(request -> {
+        this.browserServers = port -> vertx.createHttpServer(options(port.tls()))
+                .connectionHandler(onConnection)
+                .requestHandler(browserSite(vertx, shared, rules.origins(port.host()), served));
+        server.requestHandler(dispatcher(served, handshakes, router, registry));
+    }
+
+    private Handler<HttpServerRequest> browserSite(
+            Vertx vertx, LoopDependencies shared, OriginPolicy origins, Served served) {
+        LoopDependencies own = shared.with(shared.authenticator().forTokensOnly());
+        return dispatcher(
+                served,
+                new Handshakes(vertx, own, admission, origins, kafka),
+                HttpSite.browserRouter(vertx, own, origins, served),
+                null);
+    }
+
+    private static Handler<HttpServerRequest> dispatcher(
+            Served served, Handshakes handshakes, Router router, @Nullable RegistrySite registry) {
+        return request -> {
             if (!served.moves().wantsClients() && !Handshakes.isOne(request)) {
                 Answers.closeAfter(request);
             }
@@ -138,14 +168,14 @@ public final class Listener {
                 handshakes.onRequest(request);
             } else if (Handshakes.opensPolling(request)) {
                 handshakes.admit(request, () -> router.handle(request));
-            } else if (RegistrySite.isFor(request)) {
+            } else if (registry != null && RegistrySite.isFor(request)) {
                 registry.handle(request);
             } else if (Handshakes.opensEventStream(request)) {
                 handshakes.onEventStream(request, router);
             } else {
                 router.handle(request);
             }
-        });
+        };
     }
 
     /**
@@ -200,16 +230,23 @@ public final class Listener {
             return Future.succeededFuture();
         }
         HttpServer second = registryServers.get();
-        registryServer = second;
+        otherServers.add(second);
         return second.listen(port, host);
+    }
+
+    /** Also serves browsers on a port of their own. */
+    public Future<?> listenForBrowsers(BrowserPort port) {
+        HttpServer other = browserServers.apply(port);
+        otherServers.add(other);
+        return other.listen(port.port(), port.host());
     }
 
     /** Asks all clients to reconnect, and closes the server. */
     public Future<Void> close() {
         pingTimer.drain(Math.max(MIN_SPREAD_MS, admission.spreadMs(pingTimer.size())));
-        HttpServer second = registryServer;
         return kafka.drain()
                 .eventually(server::close)
-                .eventually(() -> second == null ? Future.succeededFuture() : second.close());
+                .eventually(() ->
+                        Future.join(otherServers.stream().map(HttpServer::close).toList()));
     }
 }

@@ -13,6 +13,7 @@ import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigLoader;
 import io.tailrace.broker.gateway.PollingClient;
 import io.tailrace.broker.gateway.Socket;
+import io.tailrace.broker.gateway.TokenIssuer;
 import io.tailrace.broker.gateway.TokenRulesIT;
 import io.tailrace.schemas.registry.RegistryApi;
 import io.tailrace.support.Eventually;
@@ -29,11 +30,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
@@ -289,6 +292,148 @@ final class PortsIT {
                 }
             }
         }
+    }
+
+    @Test
+    void theImageAdmitsLocalPagesAndProgramsButNoPageWithAForeignName(@TempDir Path dir) throws Exception {
+        Map<String, String> settings = settings(Defaults.IMAGE, Protection.NONE, dir);
+        settings.put("http.allowed.origins", "http://listed.example");
+        settings.put("advertised.listeners", "CLIENT://own.example:9092");
+        Broker node = BrokerFixture.await(Broker.start(load(Defaults.IMAGE, variables(Defaults.IMAGE), settings)));
+        // Each row has the status, the request, its Host, and further headers.
+        String rows =
+                """
+                200|GET /v1/topics|localhost:8080|Origin: http://localhost:8000
+                403|GET /v1/admin/topics|localhost:8080|Origin: http://localhost:8000
+                403|GET /v1/topics|192.0.2.1:8080|Origin: http://localhost:8000
+                403|GET /v1/topics|localhost:8080|Origin: http://other.example
+                403|DELETE /v1/admin/topics/g|other.example:8080|Origin: http://other.example:8080
+                403|POST /v1/socket?op=open|other.example|Origin: http://other.example
+                403|GET /kafka|other.example|Origin: http://other.example|Upgrade: websocket|Connection: upgrade
+                403|GET /subjects|other.example|Accept-Language: en
+                403|GET /v1/topics|other.example.|User-Agent: Mozilla/5.0 (KHTML, like Gecko)
+                403|GET /v1/topics|127.0.0.1.local.example|Accept-Language: en
+                200|GET /v1/admin/topics|tailrace-http.shop:8080|User-Agent: curl
+                200|GET /v1/admin/topics|other.example|Accept-Language: *|Sec-Fetch-Mode: cors
+                200|GET /v1/admin/topics|ingress.example|Origin: https://ingress.example
+                200|GET /v1/admin/topics|tailrace:8080|Origin: http://tailrace:8080
+                200|GET /v1/admin/topics|tailrace.shop.svc.cluster.local|Accept-Language: en
+                200|GET /v1/admin/topics|192.0.2.1:8080|Accept-Language: en
+                200|GET /v1/admin/topics|[2001:db8::1]:8080|Accept-Language: en
+                200|GET /v1/admin/topics|own.example:8080|Origin: http://own.example:8080
+                200|GET /v1/admin/topics|listed.example|Accept-Language: en
+                """;
+        try {
+            for (String row : rows.lines().toList()) {
+                String[] cells = row.split("\\|", 3);
+                try (java.net.Socket socket =
+                        new java.net.Socket("127.0.0.1", node.ports().get(Broker.HTTP))) {
+                    String request = cells[1] + " HTTP/1.1\r\nHost: " + cells[2].replace("|", "\r\n") + "\r\n\r\n";
+                    socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+                    assertThat(socket.getInputStream().readNBytes(12))
+                            .asString()
+                            .as(row)
+                            .isEqualTo("HTTP/1.1 " + cells[0]);
+                }
+            }
+        } finally {
+            BrokerFixture.await(node.stop());
+        }
+    }
+
+    @Test
+    void thePortForBrowsersServesOnlyRecordsAndOnlyForTokens(@TempDir Path dir) throws Exception {
+        int port = FreePorts.one();
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+        try (TokenIssuer issuer = TokenIssuer.of(BrokerFixture.start(
+                        dir,
+                        SETTING,
+                        "basic",
+                        "http.browser.port",
+                        "" + port,
+                        "http.development.topic",
+                        "orders",
+                        "listener.name.browser.ssl.keystore.location",
+                        identity.toString(),
+                        "listener.name.browser.ssl.keystore.password",
+                        Certificates.PASSWORD));
+                HttpClient client = HttpClient.newBuilder().sslContext(tls).build()) {
+            issuer.broker().topic("orders", 1);
+            String token = issuer.token("{'topics':['orders']}");
+            String password =
+                    "Basic " + Base64.getEncoder().encodeToString("backend:secret".getBytes(StandardCharsets.UTF_8));
+            Set<String> routes = new TreeSet<>(TokenRulesIT.httpRoutes());
+            routes.addAll(new RegistryApi(null, 0, () -> "").routes());
+            routes.addAll(List.of("GET /rest/api/producerMsg?message=1", "GET /v1/stream/../admin/topics"));
+            routes.remove("POST /v1/socket");
+            for (String route : routes) {
+                boolean isPublic = PUBLIC.matcher(route.split(" ", 2)[1]).matches() && !route.endsWith("/metrics");
+                assertThat(call(client, port, route, password)).as(route).isEqualTo(isPublic ? 200 : 401);
+                if (!isPublic && !route.matches("\\w+ /v1/(stream/|topics/:topic/[a-z/]+)")) {
+                    assertThat(call(client, port, route, "Bearer " + token))
+                            .as(route)
+                            .isEqualTo(404);
+                }
+            }
+            assertThat(call(client, port, "POST /v1/topics/orders/records", "Bearer " + token))
+                    .isEqualTo(200);
+            assertThat(call(client, port, "POST /v1/topics/other/records", "Bearer " + token))
+                    .isEqualTo(403);
+
+            URI socket = URI.create("wss://127.0.0.1:" + port + "/v1/socket");
+            for (boolean hasToken : List.of(true, false)) {
+                try (Socket page = Socket.open(client, socket, "tailrace.v1.json")) {
+                    page.send("{\"type\":\"hello\"" + (hasToken ? ",\"token\":\"" + token + "\"}" : "}"));
+                    assertThat(page.next().getString("type")).isEqualTo(hasToken ? "welcome" : "err");
+                }
+            }
+            assertThatThrownBy(() -> Socket.open(client, socket.resolve("/kafka"), "kafka"))
+                    .hasStackTraceContaining("status code 403");
+            client.shutdownNow();
+        }
+    }
+
+    @Test
+    void thePortForBrowsersNeedsALoginAndItsOwnNumber() {
+        assertThatThrownBy(() -> BrokerConfig.of(Map.of("http.browser.port", "8080")))
+                .hasMessageContainingAll(SETTING, "must differ from http.port");
+        BrokerConfig config =
+                BrokerConfig.of(Map.of(SETTING, "basic", "http.browser.port", "8081", "http.browser.host", "0.0.0.0"));
+        assertThat(new Ports(config).describe(Map.of(Broker.HTTP, 8080)))
+                .contains("8081 browsers on every interface: token, no TLS, no ACLs");
+    }
+
+    @Test
+    void aStoreWithoutAKeyStopsOnlyANodeWithoutData(@TempDir Path dir) throws Exception {
+        String[] settings = {
+            "listeners",
+            "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0",
+            "ssl.keystore.location",
+            new Certificates(shared).trusting("keyless", identity).toString(),
+            "ssl.keystore.password",
+            Certificates.PASSWORD
+        };
+        String cause = "keyless.p12: there is no private key";
+        assertThatThrownBy(() -> BrokerFixture.start(dir, settings)).hasStackTraceContaining(cause);
+
+        BrokerFixture.start(dir).close();
+        try (BrokerFixture node = BrokerFixture.start(dir, settings)) {
+            Eventually.await()
+                    .untilAsserted(() ->
+                            assertThat(Http.get(node.web() + "readyz").body()).contains("ok, but", cause));
+        }
+    }
+
+    private static int call(HttpClient client, int port, String route, String authorization) throws Exception {
+        String[] words = route.replaceAll(":\\w+|\\*|\\{\\w*}", "1").split(" ", 2);
+        HttpRequest request = HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + words[1]))
+                .headers("authorization", authorization, "content-type", "application/json")
+                .method(
+                        words[0],
+                        HttpRequest.BodyPublishers.ofString(route.matches("POST .*/records") ? "{\"value\":1}" : ""))
+                .build();
+        return client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
     }
 
     private static HttpResponse<String> send(String method, String url, String json) throws Exception {

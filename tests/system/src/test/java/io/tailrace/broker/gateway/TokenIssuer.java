@@ -24,7 +24,11 @@ public record TokenIssuer(BrokerFixture broker) implements AutoCloseable {
             "Basic " + Base64.getEncoder().encodeToString("backend:secret".getBytes(UTF_8));
 
     public static TokenIssuer start(Path dir) throws Exception {
-        BrokerFixture broker = BrokerFixture.start(dir, "http.authentication", "basic");
+        return of(BrokerFixture.start(dir, "http.authentication", "basic"));
+    }
+
+    /** Adds the backend to a node that requires a login. */
+    public static TokenIssuer of(BrokerFixture broker) throws Exception {
         try (Admin admin = broker.admin()) {
             addUser(admin, "backend", ScramMechanism.SCRAM_SHA_512, "secret");
         }

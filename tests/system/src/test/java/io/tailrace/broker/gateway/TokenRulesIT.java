@@ -381,7 +381,8 @@ public final class TokenRulesIT {
     public static Set<String> httpRoutes() throws Exception {
         Object login = proxy(LoginService.class, null);
         Access access = (Access) proxy(Access.class, Optional.of(login));
-        HttpSite.Rules rules = new HttpSite.Rules(access, new OriginPolicy("localhost", List.of()), Optional.empty());
+        HttpSite.Rules rules =
+                new HttpSite.Rules(access, new OriginPolicy("localhost", List.of(), List.of(), true), Optional.empty());
         Vertx vertx = Vertx.vertx();
         try {
             Set<String> routes = new TreeSet<>();

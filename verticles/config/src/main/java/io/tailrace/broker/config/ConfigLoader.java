@@ -193,7 +193,9 @@ public final class ConfigLoader {
         NodeConfig node = NodeConfig.from(settings);
         NetworkConfig network = NetworkConfig.from(settings, all);
         ClusterConfig cluster = ClusterConfig.from(settings, listeners.bound());
-        SecurityConfig security = SecurityConfig.from(settings, all);
+        SecurityConfig security = SecurityConfig.from(
+                settings,
+                Stream.concat(all.stream(), http.browserPort().stream()).toList());
         warnOfUnreadListenerKeys(settings);
         BrokerConfig config = new BrokerConfig(
                 node,

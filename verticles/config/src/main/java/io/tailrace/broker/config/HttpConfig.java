@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  * @param advertised the address for Kafka clients over WebSocket; absent for the listening address
  * @param developmentTopic the topic to which GET /rest/api/producerMsg writes; absent if that route does not exist
  * @param inContainer whether the node runs in the image, whose defaults set the host
+ * @param browserPort the port that has only the routes for browsers, if any
  */
 public record HttpConfig(
         String host,
@@ -40,7 +41,8 @@ public record HttpConfig(
         Optional<String> developmentTopic,
         RegistryConfig registry,
         HttpReach reach,
-        boolean inContainer) {
+        boolean inContainer,
+        Optional<ListenerAddress> browserPort) {
     /** The default of {@code http.shutdown.move.ms}. */
     public static final int DEFAULT_MOVE_MS = 20_000;
 
@@ -51,6 +53,9 @@ public record HttpConfig(
 
     /** The name that the port's {@code ssl.*} keys have: {@code listener.name.http.ssl.keystore.location}. */
     private static final String OWN_KEYS = "HTTP";
+
+    /** The name that the {@code ssl.*} keys of the port for browsers have. */
+    private static final String BROWSER = "BROWSER";
 
     /** That listener. */
     public ListenerAddress webSocketListener() {
@@ -82,11 +87,22 @@ public record HttpConfig(
             "",
             "Port for HTTP and WebSocket; 0 picks a free port. If the key is not set and the default port is in use, the"
                     + " node runs without HTTP.");
+    static final Key<Integer> BROWSER_PORT = Key.integer(
+            "http.browser.port",
+            0,
+            0,
+            65_535,
+            "",
+            "Port to publish for browsers; 0 for none. It accepts only tokens, and has no console, admin API, metrics, schema"
+                    + " registry or Kafka protocol. It uses TLS if listener.name.browser.ssl.keystore.location is set.");
+    static final Key<Optional<String>> BROWSER_HOST = Key.optional(
+            "http.browser.host", "a host name or address", "Host of http.browser.port. The default is http.host.");
     static final Key<List<String>> ALLOWED_ORIGINS = Key.list(
             "http.allowed.origins",
             "",
             "a list of origins such as https://example.org, or *",
-            "Other origins that may use HTTP and WebSocket (CORS). The node's own pages are always allowed.");
+            "Other origins that may use HTTP and WebSocket (CORS). The node's own pages need no entry, unless they call a"
+                    + " node without a login and TLS by a public name that it does not advertise.");
     static final Key<List<String>> TRUSTED_PROXIES = Key.list(
             "http.trusted.proxies",
             "",
@@ -156,6 +172,8 @@ public record HttpConfig(
                     Stream.of(
                             HOST,
                             PORT,
+                            BROWSER_PORT,
+                            BROWSER_HOST,
                             ALLOWED_ORIGINS,
                             TRUSTED_PROXIES,
                             SECURITY_PROTOCOL,
@@ -194,7 +212,34 @@ public record HttpConfig(
                 settings.get(DEVELOPMENT_TOPIC),
                 RegistryConfig.from(settings),
                 HttpReach.from(settings, keysOf(webSocket("", 0, encrypts, false)), listeners, inContainer),
-                inContainer);
+                inContainer,
+                browserPort(settings, listeners, asksForPassword));
+    }
+
+    private static Optional<ListenerAddress> browserPort(
+            Settings settings, List<ListenerAddress> listeners, boolean asksForPassword) {
+        int port = settings.get(BROWSER_PORT);
+        if (port == 0) {
+            return Optional.empty();
+        }
+        if (!asksForPassword) {
+            settings.problem(
+                    "http.browser.port needs http.authentication=basic or oidc, because anybody could otherwise forge a token");
+        }
+        // Vert.x would share one socket between the servers, and give some of its connections all routes.
+        if (port == settings.get(PORT)
+                || port == RegistryConfig.from(settings).port()
+                || listeners.stream().anyMatch(it -> it.port() == port)) {
+            settings.problem(
+                    "http.browser.port must differ from http.port, schema.registry.port and the ports of listeners");
+        }
+        if (listeners.stream().anyMatch(it -> it.name().equalsIgnoreCase(BROWSER))) {
+            settings.problem(
+                    "http.browser.port uses the listener name " + BROWSER + "; rename that entry of listeners");
+        }
+        String protocol = TlsConfig.hasOwnKey(settings, BROWSER) ? "SSL" : "PLAINTEXT";
+        return Optional.of(new ListenerAddress(
+                BROWSER, protocol, settings.get(BROWSER_HOST).orElseGet(() -> settings.get(HOST)), port));
     }
 
     private static TrustedProxies trustedProxies(Settings settings) {

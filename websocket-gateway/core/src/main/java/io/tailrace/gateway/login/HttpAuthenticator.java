@@ -36,6 +36,7 @@ public final class HttpAuthenticator {
     private static final String REVOKED = "the token was revoked";
     private static final String EXPIRED = "the token has expired; ask for a new one";
 
+    private static final String ONLY_TOKENS = "this port is for browsers, and accepts only tokens";
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
 
@@ -48,6 +49,7 @@ public final class HttpAuthenticator {
     private final Access access;
     private final EndUsers users;
     private final Jwt jwt;
+    private final boolean acceptsOnlyTokens;
 
     private final PasswordCache passwords;
 
@@ -68,10 +70,23 @@ public final class HttpAuthenticator {
     }
 
     public HttpAuthenticator(Access access, EndUsers users) {
+        this(access, users, false);
+    }
+
+    private HttpAuthenticator(Access access, EndUsers users, boolean acceptsOnlyTokens) {
+        this.acceptsOnlyTokens = acceptsOnlyTokens;
         this.users = users;
         this.access = access;
         this.passwords = new PasswordCache(access);
         this.jwt = new Jwt(access);
+    }
+
+    /** Returns an authenticator for a public port, at which nobody can guess passwords or use the console's cookie. */
+    public HttpAuthenticator forTokensOnly() {
+        if (!requiresLogin()) {
+            throw new IllegalStateException("tokens are not verified on a node without a login");
+        }
+        return new HttpAuthenticator(access, users, true);
     }
 
     /** Returns the identity of a client without a login: that of its certificate, or anonymous. */
@@ -102,6 +117,9 @@ public final class HttpAuthenticator {
                     .onFailure(
                             why -> access.audit(AccessEvent.noLogin(host, "Bearer", String.valueOf(why.getMessage()))));
         }
+        if (acceptsOnlyTokens) {
+            return Future.failedFuture(ONLY_TOKENS);
+        }
         String header = request.headers().get(HttpHeaders.AUTHORIZATION);
         if (header == null && access.loginService().isPresent()) {
             return LoginResource.session(request)
@@ -130,7 +148,7 @@ public final class HttpAuthenticator {
      */
     public boolean mayTellLater(HttpServerRequest request) {
         return token(request) == null
-                && request.headers().get(HttpHeaders.AUTHORIZATION) == null
+                && (acceptsOnlyTokens || request.headers().get(HttpHeaders.AUTHORIZATION) == null)
                 && (OriginPolicy.isForeign(request) || request.headers().contains(PROTOCOLS));
     }
 
@@ -143,8 +161,11 @@ public final class HttpAuthenticator {
         return access.requiresLogin();
     }
 
-    /** Returns why the token of a handshake rules out Kafka's protocol; empty if it does not. */
+    /** Returns why the port or the token of a handshake rules out Kafka's protocol; empty if it does not. */
     public Optional<String> refusalOfKafka(HttpServerRequest request) {
+        if (acceptsOnlyTokens) {
+            return Optional.of(ONLY_TOKENS);
+        }
         return Optional.ofNullable(token(request))
                 .filter(this::minds)
                 .flatMap(this::find)
@@ -279,7 +300,7 @@ public final class HttpAuthenticator {
     public String challenge(HttpServerRequest request) {
         return token(request) != null
                 ? "Bearer error=\"invalid_token\""
-                : access.loginService().isPresent()
+                : acceptsOnlyTokens || access.loginService().isPresent()
                         ? "Bearer realm=\"Tailrace\""
                         : "Basic realm=\"Tailrace\", charset=\"UTF-8\"";
     }

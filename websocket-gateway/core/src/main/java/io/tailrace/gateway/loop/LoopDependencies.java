@@ -31,4 +31,12 @@ public record LoopDependencies(
         Presence presence,
         RegistryLag registry,
         History history,
-        @Nullable Inflate inflate) {}
+        @Nullable Inflate inflate) {
+
+    /** Returns the same parts for a port with other logins. */
+    public LoopDependencies with(HttpAuthenticator other) {
+        return new LoopDependencies(
+                nodeId, context, loop, topics, limits, pingTimer, moves, flusher, sessions, other, presence, registry,
+                history, inflate);
+    }
+}

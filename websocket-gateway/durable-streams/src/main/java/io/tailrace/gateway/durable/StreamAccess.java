@@ -68,9 +68,7 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
     /** Lets the page read the response although it has sent cookies, even if that response is 401. */
     HttpServerResponse allowCredentials(RoutingContext ctx) {
         String origin = ctx.request().getHeader("origin");
-        return origin != null
-                        && origins.allowsCredentials(
-                                origin, shared.authenticator().requiresLogin())
+        return origin != null && origins.allowsCredentials(ctx.request(), origin)
                 ? ctx.response().putHeader("access-control-allow-credentials", "true")
                 : ctx.response();
     }
@@ -108,7 +106,7 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
             return false;
         }
         Matcher origin = ORIGIN_OF_URL.matcher(page);
-        return origin.lookingAt() && origins.allows(origin.group());
+        return origin.lookingAt() && origins.allows(request, origin.group());
     }
 
     static boolean isForCode(HttpServerRequest request) {

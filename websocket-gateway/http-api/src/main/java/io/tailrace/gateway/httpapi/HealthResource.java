@@ -38,6 +38,16 @@ record HealthResource(LoopDependencies shared, Supplier<Future<List<String>>> tr
         });
     }
 
+    /** Mounts checks for a load balancer that name no problem, because problems name files and topics. */
+    void mountForStrangers(Router router) {
+        Answers.get(router, "/healthz").handler(ctx -> Answers.text(ctx.response(), 200, "ok"));
+        Answers.get(router, "/readyz").handler(ctx -> troubles.get().onComplete(checked -> {
+            boolean isReady = checked.succeeded()
+                    && shared.topics().metadata().image().brokers().containsKey(shared.nodeId());
+            Answers.text(ctx.response(), isReady ? 200 : 503, isReady ? "ok" : "not ready");
+        }));
+    }
+
     /**
      * Returns how many replicas of a node are out of sync. Replicas that a reassignment is still adding are not
      * counted, nor those without a leader to copy from: one offline partition would keep healthy nodes unready.

@@ -85,16 +85,40 @@ public final class HttpSite {
         router.route().handler(new Login(shared.authenticator(), login));
         router.route().handler(ctx -> checkToken(router, ctx));
         new TopicsResource(shared).mount(router);
-        new RecordsResource(shared).mount(router, rules.developmentTopic());
-        new SearchResource(shared).mount(router);
-        new ValueResource(shared).mount(router);
-        new PresenceResource(shared).mount(router);
-        streams.mount(router);
+        mountRecords(router, shared, streams, rules.developmentTopic());
         new TokensResource(rules.access(), shared.loop().users().revocations()).mount(router);
         new AdminResource(shared, served.admin()).mount(router);
         new MetricsResource(shared, served.scrape()).mount(router);
         served.assets().mount(router);
         return router;
+    }
+
+    /** Returns the routes of the port for browsers. A route that is not mounted here cannot be reached there. */
+    public static Router browserRouter(Vertx vertx, LoopDependencies shared, OriginPolicy origins, Served served) {
+        Router router = Router.router(vertx);
+        Refusals.mount(router);
+        router.route().handler(HttpSite::setUp);
+        new HealthResource(shared, served.troubles()).mountForStrangers(router);
+        served.assets().mountForPages(router);
+        router.route(PollingResource.PATH).handler(HttpSite::needsUpgrade);
+        StreamRoutes streams = new StreamRoutes(shared, served.streams(), origins);
+        streams.mountBeforeLogin(router);
+        router.route().handler(ctx -> pass(ctx, origins.refusal(ctx.request())));
+        mountCors(router, origins);
+        new PollingResource(shared).mount(router);
+        router.route().handler(new Login(shared.authenticator(), Optional.empty()));
+        router.route().handler(ctx -> checkToken(router, ctx));
+        mountRecords(router, shared, streams, Optional.empty());
+        return router;
+    }
+
+    private static void mountRecords(
+            Router router, LoopDependencies shared, StreamRoutes streams, Optional<String> developmentTopic) {
+        new RecordsResource(shared).mount(router, developmentTopic);
+        new SearchResource(shared).mount(router);
+        new ValueResource(shared).mount(router);
+        new PresenceResource(shared).mount(router);
+        streams.mount(router);
     }
 
     private static void setUp(RoutingContext ctx) {
@@ -145,9 +169,7 @@ public final class HttpSite {
 
     /** Adds the CORS headers that let pages of allowed origins read responses. */
     private static void mountCors(Router router, OriginPolicy origins) {
-        if (origins.patterns().isEmpty()) {
-            return;
-        }
+
         CorsHandler cors = CorsHandler.create()
                 .addOriginsWithRegex(origins.patterns())
                 .allowedMethods(Set.of(HttpMethod.GET, HttpMethod.POST, HttpMethod.PATCH, HttpMethod.DELETE))

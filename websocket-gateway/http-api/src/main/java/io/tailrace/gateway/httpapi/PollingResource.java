@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 record PollingResource(LoopDependencies shared) {
     private static final Logger LOG = LoggerFactory.getLogger(PollingResource.class);
-    private static final String PATH = "/v1/socket";
+    static final String PATH = "/v1/socket";
     private static final int GONE = 410;
 
     /** The room in a body for the secret and the line feeds. */
