@@ -90,11 +90,21 @@ if exist "%report%" for /f "usebackq tokens=2,4" %%a in ("%report%") do if "%%a"
 del "%report%" 2> nul
 endlocal & set "value=%value%"
 call :to_mib
-set /a "quarter=mib, heap=mib, buffers=mib*3/2, cores=mib/32"
+set /a "memory=mib*4"
+call :read_choices
+set "value=%max_ram%"
+call :to_mib
+set "limited="
+if %mib% gtr 0 if %mib% leq %memory% set "limited=true"
+if defined limited set "memory=%mib%"
+set /a "quarter=memory/4, heap=memory/4, buffers=memory*3/8, cores=memory/128"
+if %cores% lss 2 set "cores=2"
+if defined limited goto chosen_heap
 if %heap% lss 512 set "heap=512"
 if %heap% gtr 31744 set "heap=31744"
 if %buffers% lss 512 set "buffers=512"
-call :read_choices
+:chosen_heap
+set "default_heap=%heap%"
 if defined percent set /a "heap=quarter*percent/25"
 set "value=%initial%"
 call :to_mib
@@ -102,6 +112,10 @@ if %mib% gtr %heap% set "heap=%mib%"
 set "value=%max_heap%"
 call :to_mib
 if defined value set "heap=%mib%"
+rem Beside a larger heap, the buffers get half of the rest.
+set /a "half=memory/2-heap/2"
+if %half% lss 128 set "half=128"
+if %heap% gtr %default_heap% if %half% lss %buffers% set "buffers=%half%"
 rem With -Xms0, a heap has its full size from the start.
 if not defined initial if defined value set "initial=0"
 if not defined initial if %heap% lss 512 set "initial=0"
@@ -111,6 +125,7 @@ set "begin=%begin% -Xmx%value%"
 set "value=%max_buffers%"
 if not defined value set "value=%buffers%m"
 set "begin=%begin% -XX:MaxDirectMemorySize=%value%"
+if defined limited set "begin=%begin% -Dtailrace.memory.mib=%memory%"
 set "value=%chosen_cores%"
 set /a "present=NUMBER_OF_PROCESSORS"
 if not defined value if %present% gtr %cores% set "begin=%begin% -XX:ActiveProcessorCount=%cores%"
@@ -125,7 +140,7 @@ exit /b
 
 rem Reads the user's sizes word by word; the last one wins.
 :read_choices
-for %%v in (max_heap initial percent max_buffers chosen_cores) do set "%%v="
+for %%v in (max_heap initial percent max_ram max_buffers chosen_cores) do set "%%v="
 set "rest=%given:;=% .end ."
 :next_word
 for /f "tokens=1" %%a in ("%rest%") do set "word=%%a"
@@ -135,6 +150,7 @@ if "%word:~0,4%"=="-Xmx" set "max_heap=%word:-Xmx=%"
 if "%word:~0,4%"=="-Xms" set "initial=%word:-Xms=%"
 for /f "tokens=1,2 delims=.=" %%a in ("%word%") do (
   if "%%a"=="-XX:MaxHeapSize" set "max_heap=%%b"
+  if "%%a"=="-XX:MaxRAM" set "max_ram=%%b"
   if "%%a"=="-XX:MaxRAMPercentage" set "percent=%%b"
   if "%%a"=="-XX:MaxDirectMemorySize" set "max_buffers=%%b"
   if "%%a"=="-XX:ActiveProcessorCount" set "chosen_cores=%%b"

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
 import io.vertx.core.transport.Transport;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,8 @@ final class JvmSummary {
                 Runtime.getRuntime().availableProcessors(),
                 collector(),
                 hasEpoll ? "epoll" : "NIO");
+        excess(Runtime.getRuntime().maxMemory() >> 20, PlatformDependent.maxDirectMemory() >> 20, memoryMib())
+                .ifPresent(LOG::warn);
         if (!hasEpoll && "Linux".equals(System.getProperty("os.name"))) {
             LOG.warn(
                     "epoll is not available on {}, so the node notices broken connections later: {}",
@@ -37,6 +41,24 @@ final class JvmSummary {
             LOG.info(
                     "there is too little memory to prepare a fast start beside the node; run tailrace warm-up once, with 1.5 GiB free");
         }
+    }
+
+    /** Returns a warning if heap and buffers together can outgrow the memory, which is 0 if it is unknown. */
+    static Optional<String> excess(long heapMib, long buffersMib, long memoryMib) {
+        return memoryMib <= 0 || heapMib + buffersMib <= memoryMib
+                ? Optional.empty()
+                : Optional.of(
+                        "the heap of " + heapMib + " MiB and the buffers of " + buffersMib
+                                + " MiB exceed the memory of " + memoryMib
+                                + " MiB, so the system can kill the node under load. Lower TAILRACE_HEAP or TAILRACE_DIRECT_MEMORY, or add memory");
+    }
+
+    /** Prefers the launcher's figure, because the JVM misses the limits of hidden control groups. */
+    private static long memoryMib() {
+        long ofLauncher = Long.getLong("tailrace.memory.mib", 0);
+        return ofLauncher == 0 && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                ? system.getTotalMemorySize() >> 20
+                : ofLauncher;
     }
 
     private static String collector() {

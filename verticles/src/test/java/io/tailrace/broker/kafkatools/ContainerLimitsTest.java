@@ -108,6 +108,31 @@ final class ContainerLimitsTest {
         assertThat(flags(Map.of(variable, value))).contains(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "memory/memory.stat, hierarchical_memory_limit 1073741824, '', 1024, 256, 384",
+        "memory/memory.stat, hierarchical_memory_limit 9223372036854771712, '', 24576, 6144, 9216",
+        "memory.high, 1073741824, '', 1024, 256, 384",
+        "memory.max, max, -XX:MaxRAM=1g, 1024, 256, 384",
+        "memory.max, 1073741824, -XX:MaxRAM=8g, 1024, 256, 384",
+        "memory.max, 137438953472, '', 24576, 6144, 9216",
+        "memory.max, 2147483648, -XX:MaxRAMPercentage=75, 2048, 1536, 256",
+        "memory.max, 2147483648, -Xmx256m, 2048, 256, 768",
+        "memory.max, 2147483648, -Xmx4096m, 2048, 4096, 128",
+        "memory.max, max, -Xms20480m, 24576, 20480, 2048"
+    })
+    void theSizesFitTheLowestLimit(String file, String text, String flag, int memoryMib, int heapMib, int buffersMib)
+            throws Exception {
+        machineHas(24);
+        write("proc/cgroup", "3:memory:/ecs/task/container\n0::/");
+        write("sys/fs/cgroup/" + file, text);
+
+        assertThat(flags(Map.of("JAVA_TOOL_OPTIONS", flag)))
+                .contains(
+                        "-Dtailrace.memory.mib=" + memoryMib + " ",
+                        "-Xmx" + heapMib + "m -XX:MaxDirectMemorySize=" + buffersMib + "m");
+    }
+
     @Test
     void theTrainingRunsOnlyWhereItFitsBesideTheNode() throws Exception {
         Path cache = home.resolve("cache");
