@@ -50,7 +50,7 @@ export function audienceOf(page, topic) {
 }
 
 function unreached({ unreached: nodes }) {
-  return nodes.length > 0 && h('p', { class: 'why' }, badge('partial', 'warn'), ` The browsers of ${plural(nodes.length, 'node')} ${nodes.join(', ')} are missing: no answer, or an earlier release.`);
+  return nodes.length > 0 && h('p', { class: 'why' }, badge('partial', 'warn'), ` The browsers of ${plural(nodes.length, 'node')} ${nodes.join(', ')} are missing: no answer.`);
 }
 
 /** Anyone can write a name into a token whose signature is wrong. The mark comes first, so that a long name cannot hide it. */

@@ -64,7 +64,7 @@ export function connections(page) {
 
 /** @param {number[]} nodes */
 function missing(nodes) {
-  return `No answer, or an earlier release: ${plural(nodes.length, 'node')} ${nodes.join(', ')}.`;
+  return `No answer: ${plural(nodes.length, 'node')} ${nodes.join(', ')}.`;
 }
 
 /** @param {Connection} it @param {() => void} reload */

@@ -73,7 +73,7 @@ public final class Broker {
 
     /**
      * A node joins Hazelcast's membership when it serves, because joining slows its start. A node that waits for others
-     * joins after this time, because only the membership finds nodes of earlier releases.
+     * joins after this time, because the membership also finds nodes that have sent no greeting.
      */
     private static final long MAX_MEMBERSHIP_DELAY_MS = 5_000;
 

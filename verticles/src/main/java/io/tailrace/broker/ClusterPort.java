@@ -96,10 +96,11 @@ final class ClusterPort implements ClusterLinks {
         if (RestoreNote.exists(config.metadata().dir())) {
             formation.restored();
         }
-        QuorumTransport transport = new QuorumTransport(peers, formation::addressOf);
+        QuorumTransport transport = new QuorumTransport(peers, formation::addressOf, formation::isTooOld);
         return vertx.deployVerticle(peers)
                 .compose(id -> formation.identify(
                         storage.lineage().map(Lineage::toString), storage.state() == FoundStorage.State.FOUND))
+                .compose(identity -> formation.checkReleases().map(identity))
                 .map(identity -> new ClusterPort(
                         config,
                         storage,

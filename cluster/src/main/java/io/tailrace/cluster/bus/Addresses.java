@@ -16,7 +16,6 @@ public final class Addresses {
     private static final String GATEWAY = "gateway.";
     private static final String READS = "reads.";
     private static final String PRESENCE = "presence.";
-    private static final String SIGNALS = "signals.";
     private static final String POLLING = "polling.";
     private static final String AUDIENCE = "audience.";
     private static final String SCHEMAS = "schemas.";
@@ -36,7 +35,6 @@ public final class Addresses {
             GATEWAY,
             READS,
             PRESENCE,
-            SIGNALS,
             POLLING,
             AUDIENCE,
             SCHEMAS,
@@ -89,43 +87,32 @@ public final class Addresses {
         return GATEWAY + node;
     }
 
-    /** Returns the clustered address that takes the batched reads of other gateways. No node listens there before 0.6.0. */
+    /** Returns the clustered address that takes the batched reads of other gateways. */
     public static String reads(int node) {
         return READS + node;
     }
 
     /**
      * Returns the cluster-wide address at which a node's gateway learns which subscribers are online at other nodes.
-     * Earlier releases do not listen there.
      */
     public static String presence(int node) {
         return PRESENCE + node;
     }
 
-    /**
-     * Returns the cluster-wide address at which a node's gateway receives signals, the transient messages that browsers
-     * at other nodes send. Earlier releases do not listen there.
-     */
-    public static String signals(int node) {
-        return SIGNALS + node;
-    }
-
-    /** Returns the clustered address for the requests of a node's long-polling clients. Earlier releases do not listen there. */
+    /** Returns the clustered address for the requests of a node's long-polling clients. */
     public static String polling(int node) {
         return POLLING + node;
     }
 
     /**
-     * Returns the clustered address at which a node reports its connected browsers. Earlier releases do not listen
-     * there.
+     * Returns the clustered address at which a node reports its connected browsers.
      */
     public static String audience(int node) {
         return AUDIENCE + node;
     }
 
     /**
-     * Returns the clustered address at which the leader of {@code _schemas} accepts registry changes. Earlier releases
-     * do not listen there.
+     * Returns the clustered address at which the leader of {@code _schemas} accepts registry changes.
      */
     public static String schemas(int node) {
         return SCHEMAS + node;
@@ -133,35 +120,34 @@ public final class Addresses {
 
     /**
      * Returns the cluster-wide address at which a node that has backups configured takes backup requests from the
-     * controller's node. Earlier releases do not listen there.
+     * controller's node.
      */
     public static String backup(int node) {
         return BACKUP + node;
     }
 
-    /** Returns the clustered address that takes {@link CompareLogs}. Earlier releases do not listen there. */
+    /** Returns the clustered address that takes {@link CompareLogs}. */
     public static String replicas(int node) {
         return REPLICAS + node;
     }
 
-    /** Returns the clustered address that takes {@link ConfirmEpochs}. Releases before 0.6.0 do not listen there. */
+    /** Returns the clustered address that takes {@link ConfirmEpochs}. */
     public static String witness(int node) {
         return WITNESS + node;
     }
 
-    /** Returns the cluster-wide address at which a node serves durable streams. Earlier releases do not listen there. */
+    /** Returns the cluster-wide address at which a node serves durable streams. */
     public static String streams(int node) {
         return STREAMS + node;
     }
 
-    /** Returns the clustered address at which a node answers look-ups by key. Nodes before 0.6.0 do not listen there. */
+    /** Returns the clustered address at which a node answers look-ups by key. */
     public static String lookups(int node) {
         return LOOKUPS + node;
     }
 
     /**
      * Returns the clustered address at which a node with a remote store serves the other replicas of tiered partitions.
-     * Earlier releases do not listen there.
      */
     public static String tiering(int node) {
         return TIERING + node;
@@ -177,7 +163,7 @@ public final class Addresses {
         return CONTROLLER + node;
     }
 
-    /** Returns the clustered address at which a node answers pings. Earlier releases do not listen there. */
+    /** Returns the clustered address at which a node answers pings. */
     public static String ping(int node) {
         return PING + node;
     }

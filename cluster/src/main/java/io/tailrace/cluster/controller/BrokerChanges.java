@@ -81,9 +81,6 @@ public final class BrokerChanges {
             if (before.epoch() != request.previousBrokerEpoch()) {
                 moves.crashed(request.nodeId(), before.epoch() == request.crashedBrokerEpoch(), draft);
             }
-            if (!request.features().containsKey(Handovers.FEATURE)) {
-                moves.downgraded(request.nodeId(), draft);
-            }
         }
         long epoch = draft.image().version() + 1;
         Outcome outcome = draft.emit(new MetadataRecord.BrokerRegistered(

@@ -6,9 +6,6 @@ import static org.apache.kafka.common.config.TopicConfig.REMOTE_LOG_STORAGE_ENAB
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
-import io.tailrace.cluster.metadata.ControllerRequest;
-import io.tailrace.cluster.metadata.ControllerRequest.Downgrade;
-import io.tailrace.cluster.metadata.ControllerRequest.FeatureUpdate;
 import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Outcome;
@@ -67,28 +64,17 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
                     LeaderRacks.KEY + "=" + value + " names no rack of a node. Their racks (broker.rack) are " + racks
                             + ".");
         }
-        Outcome nodes = features.checkNodes(LeaderRacks.FEATURE, image);
-        return nodes.isOk()
-                ? nodes
-                : Outcome.refused(Errors.INVALID_CONFIG, LeaderRacks.KEY + " cannot be set. " + nodes.message());
+        return Outcome.ok();
     }
 
     private Outcome checkStreams(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
-        if (StreamTopics.isVersion2(overrides) && !StreamTopics.isVersion2(image.configs(topic))) {
-            Outcome nodes = features.checkNodes(
-                    new FeatureUpdate(StreamTopics.FEATURE, StreamTopics.VERSION_2, Downgrade.NOT_ALLOWED), image);
-            if (!nodes.isOk()) {
-                return Outcome.refused(Errors.INVALID_CONFIG, StreamTopics.FEATURE + " must be 1. " + nodes.message());
-            }
-        }
         if (!StreamTopics.isEnabled(overrides) || StreamTopics.isEnabled(image.configs(topic))) {
             return Outcome.ok();
         }
         if (SystemTopics.contains(topic.name())) {
             return refused(StreamTopics.KEY, "The topic " + topic.name() + " is internal.");
         }
-        Outcome nodes = features.checkNodes(StreamTopics.FEATURE, image);
-        return nodes.isOk() ? nodes : refused(StreamTopics.KEY, nodes.message());
+        return Outcome.ok();
     }
 
     private Outcome checkLateSyncs(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
@@ -98,8 +84,7 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         if (isInternal(topic)) {
             return refused(LateSyncs.KEY, "All replicas of the internal topic " + topic.name() + " sync at once.");
         }
-        Outcome nodes = features.checkNodes(LateSyncs.FEATURE, image);
-        return nodes.isOk() ? nodes : refused(LateSyncs.KEY, nodes.message());
+        return Outcome.ok();
     }
 
     private Outcome checkRecall(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
@@ -109,11 +94,7 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         if (!RemoteImage.isEnabled(overrides) && image.topic(topic.name()).isPresent()) {
             return refused(Recall.KEY, "The topic " + topic.name() + " is not tiered.");
         }
-        // Attached logs and recalls came with the same release.
-        Outcome nodes = features.checkNodes(
-                new ControllerRequest.FeatureUpdate(
-                        RemoteImage.FEATURE, RemoteImage.ATTACHED_LOGS, ControllerRequest.Downgrade.NOT_ALLOWED),
-                image);
+        Outcome nodes = features.checkNodes(RemoteImage.FEATURE, image);
         return nodes.isOk() || !RemoteImage.isEnabled(overrides) ? Outcome.ok() : refused(Recall.KEY, nodes.message());
     }
 

@@ -41,7 +41,6 @@ import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.UpdateFeatures;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.FeatureChanged;
-import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.NodeLoad;
 import io.tailrace.cluster.metadata.Outcome;
 import java.util.List;
@@ -85,18 +84,9 @@ final class Decisions {
         topics = new TopicChanges(config, names, creation);
         configs = new ConfigAlterations(checks);
         sessions = new Sessions(config.liveness());
-        ElectionConfig electionConfig = new ElectionConfig(
-                policy,
-                sessions::wasHeard,
-                image -> config.features().containsKey(Handovers.FEATURE)
-                        && features.isNotRuledOut(Handovers.FEATURE, image));
+        ElectionConfig electionConfig = new ElectionConfig(policy, sessions::wasHeard);
         ReplicaIndex index = new ReplicaIndex();
-        moves = new NodeMoves(
-                electionConfig,
-                index,
-                config.nodeId(),
-                image -> config.features().containsKey(Handovers.FEATURE)
-                        && features.checkNodes(Handovers.FEATURE, image).isOk());
+        moves = new NodeMoves(electionConfig, index, config.nodeId());
         handovers = new Handovers(electionConfig, index);
         reassignments = new ReassignmentChanges(electionConfig);
         loads = new NodeLoads(index, config.scaling().diskMaxPercent());
@@ -155,23 +145,10 @@ final class Decisions {
 
     /** Returns true if the report has ended the session of a node that is not fenced yet. */
     boolean missed(VoterReports.Missing report, ClusterImage image, long nowMs) {
-        return grantsLeases(image)
-                && BrokerChanges.staleness(report.nodeId(), report.brokerEpoch(), image)
+        return BrokerChanges.staleness(report.nodeId(), report.brokerEpoch(), image)
                         .isEmpty()
                 && sessions.missed(report.nodeId(), report.askedMs(), nowMs)
                 && !BrokerChanges.registered(report.nodeId(), image).fenced();
-    }
-
-    /** Returns false while a node runs a release without pings. Leases then rest on heartbeats alone. */
-    private boolean grantsLeases(ClusterImage image) {
-        return features.isNotRuledOut(NodeHealth.FEATURE, image);
-    }
-
-    /** Returns the time for which a heartbeat counts under every possible controller, or 0 if that is unknown. */
-    private long minSessionMs(ClusterImage image) {
-        ControllerRequest.FeatureUpdate level = new ControllerRequest.FeatureUpdate(
-                NodeHealth.FEATURE, NodeHealth.WHOLE_SESSIONS, ControllerRequest.Downgrade.NOT_ALLOWED);
-        return features.checkNodes(level, image).isOk() ? sessions.minTimeoutMs() : 0;
     }
 
     void voters(Set<Integer> nodes) {
@@ -183,7 +160,7 @@ final class Decisions {
     void tick(long nowMs, Draft draft) {
         moves.keepUp(draft.image());
         heartbeats.tick(nowMs, draft);
-        demotions.tick(grantsLeases(draft.image()), nowMs, draft);
+        demotions.tick(nowMs, draft);
         handovers.expire(nowMs, draft);
         scaling.tick(nowMs, draft);
         internalTopics.proceed(draft);
@@ -245,6 +222,10 @@ final class Decisions {
     }
 
     private ControllerReply register(RegisterBroker request, long nowMs, Draft draft) {
+        Outcome release = features.checkRelease(request.nodeId(), request.features());
+        if (!release.isOk()) {
+            return new ControllerReply.BrokerRegistered(release, -1);
+        }
         ControllerReply reply = brokers.register(request, nowMs, draft);
         if (reply instanceof ControllerReply.BrokerRegistered it && it.outcome().isOk()) {
             features.heard(request.nodeId(), request.features(), draft);
@@ -253,6 +234,10 @@ final class Decisions {
     }
 
     private ControllerReply onHeartbeat(BrokerHeartbeat request, long nowMs, Draft draft) {
+        Outcome release = features.checkRelease(request.nodeId(), request.features());
+        if (!release.isOk()) {
+            return new HeartbeatTaken(release, false, true, false); // an earlier controller has registered it
+        }
         boolean isFirst = !sessions.wasHeard(request.nodeId());
         ControllerReply reply = heartbeats.decide(request, nowMs, draft);
         if (reply instanceof HeartbeatTaken it && it.outcome().isOk()) {
@@ -264,7 +249,7 @@ final class Decisions {
                 demotions.heard(request.nodeId(), health);
                 sessions.configured(request.nodeId(), health.sessionMs());
             });
-            HeartbeatTaken taken = grantsLeases(draft.image()) ? it.withLease(term, minSessionMs(draft.image())) : it;
+            HeartbeatTaken taken = it.withLease(term, sessions.minTimeoutMs());
             if (request.load().isPresent()) {
                 return onHeartbeat(request.nodeId(), request.load().get(), taken, nowMs, draft);
             }

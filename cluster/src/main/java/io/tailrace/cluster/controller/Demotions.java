@@ -101,15 +101,14 @@ final class Demotions {
                 .toList();
     }
 
-    /** @param isSupported false while a node runs a release that knows no demotions */
-    void tick(boolean isSupported, long nowMs, Draft draft) {
+    void tick(long nowMs, Draft draft) {
         ClusterImage image = draft.image();
         reports.keySet().retainAll(image.brokers().keySet());
         List<Integer> nodes = image.brokers().values().stream()
                 .filter(it -> it.active() && !ScalingNodes.isStateless(it.id(), image))
                 .map(BrokerImage::id)
                 .toList();
-        boolean isAllowed = isEnabled && isSupported && nodes.stream().noneMatch(stopping.nodes()::contains);
+        boolean isAllowed = isEnabled && nodes.stream().noneMatch(stopping.nodes()::contains);
         List<Integer> demoted = demoted(image);
         // The time counts while a node is fenced too. A very slow disk seems to hang now and then, and would otherwise
         // return to the ISRs each time.

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntPredicate;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.TopicConfig;
 
@@ -24,14 +23,9 @@ final class ElectionConfig {
 
     private final ConfigPolicy policy;
     private final IntPredicate heard;
-    private final Predicate<ClusterImage> handsOver;
 
-    /**
-     * @param heard tests whether a node has contacted this controller
-     * @param handsOver tests whether all nodes support {@link Handovers}
-     */
-    ElectionConfig(ConfigPolicy policy, IntPredicate heard, Predicate<ClusterImage> handsOver) {
-        this.handsOver = handsOver;
+    /** @param heard tests whether a node has contacted this controller */
+    ElectionConfig(ConfigPolicy policy, IntPredicate heard) {
         this.policy = policy;
         this.heard = heard;
     }
@@ -58,11 +52,7 @@ final class ElectionConfig {
                 value(topic, image, TopicKey.UNCLEAN_ELECTION),
                 LeaderRacks.of(topic.configs(), image),
                 heard,
-                handsOver(image));
-    }
-
-    boolean handsOver(ClusterImage image) {
-        return handsOver.test(image);
+                true);
     }
 
     private <T> T value(TopicImage topic, ClusterImage image, TopicKey<T> key) {

@@ -30,7 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class FeatureChanges {
 
-    /** The feature levels assumed for older releases, which do not report theirs. */
+    /** The levels that every release has, so that no node needs to report them. */
     private static final Map<String, Short> BASELINE_LEVELS =
             Map.of("metadata.version", (short) 30, "group.version", (short) 1);
 
@@ -54,8 +54,7 @@ final class FeatureChanges {
     }
 
     /**
-     * Records the highest levels that a node supports, and lowers the cluster's levels if needed. An empty map means a
-     * release that does not report them.
+     * Records the highest levels that a node supports, and lowers the cluster's levels if needed.
      */
     void heard(int node, Map<String, Short> highest, Draft draft) {
         StoredFeatures.store(node, highest, draft);
@@ -126,11 +125,11 @@ final class FeatureChanges {
         return update.level() > now ? checkNodes(update, image) : Outcome.ok();
     }
 
-    /** Returns true unless a registered node has reported that it lacks a feature. */
-    boolean isNotRuledOut(String feature, ClusterImage image) {
-        return known.entrySet().stream()
-                .noneMatch(it ->
-                        !it.getValue().containsKey(feature) && image.brokers().containsKey(it.getKey()));
+    /** Refuses a node that reports the features of a release before {@value ReleaseLevel#OLDEST_PEER}. */
+    Outcome checkRelease(int node, Map<String, Short> highest) {
+        return supported.containsKey(ReleaseLevel.FEATURE) && !highest.containsKey(Handovers.FEATURE)
+                ? Outcome.refused(Errors.UNSUPPORTED_VERSION, ReleaseLevel.refusal(node))
+                : Outcome.ok();
     }
 
     /** Checks that every node supports level 1 of a feature. */

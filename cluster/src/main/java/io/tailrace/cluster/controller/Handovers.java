@@ -64,13 +64,12 @@ public final class Handovers {
                         == node);
     }
 
-    /** Completes the handovers that have timed out, or all of them if a node of an earlier release has joined. */
+    /** Completes the handovers that have timed out. */
     void expire(long nowMs, Draft draft) {
         ClusterImage image = draft.image();
         if (image.brokers().size() < 2) {
             return; // a single node keeps no index
         }
-        boolean isSupported = electionConfig.handsOver(image);
         Map<Key, Long> running = new HashMap<>();
         List<PartitionChanged> completed = new ArrayList<>();
         for (TopicPartition name : index.handingOver(image)) {
@@ -78,10 +77,9 @@ public final class Handovers {
             PartitionImage partition = topic.partitions().get(name.partition());
             Key key = new Key(name, partition.leaderEpoch());
             long beganMs = sinceMs.getOrDefault(key, nowMs);
-            if (isSupported
-                    && nowMs - beganMs < (isLeaving(partition.leader(), image) ? STOP_TIMEOUT_MS : TIMEOUT_MS)) {
+            if (nowMs - beganMs < (isLeaving(partition.leader(), image) ? STOP_TIMEOUT_MS : TIMEOUT_MS)) {
                 running.put(key, beganMs);
-            } else if (isSupported && !mustMove(partition, image)) {
+            } else if (!mustMove(partition, image)) {
                 completed.add(new PartitionChanged(
                         topic.id(), partition.withHandingOver(false).after(partition)));
             } else {

@@ -94,7 +94,7 @@ final class NodeHeartbeats {
 
     /**
      * Returns true if a node's heartbeats arrive, but it cannot reach most voters or gets no messages from the
-     * controller. It would be fenced again within seconds. Nodes of earlier releases answer no pings.
+     * controller. It would be fenced again within seconds.
      */
     private boolean isHalfConnected(BrokerHeartbeat request, long nowMs) {
         return request.health().isPresent()

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
@@ -27,16 +26,9 @@ public final class NodeMoves {
     private final ReplicaIndex index;
 
     private final int controllerId;
-    private final Predicate<ClusterImage> leadersEmptyElr;
 
-    /** @param leadersEmptyElr tests whether all nodes are known to commit nothing while a partition has an ELR */
-    NodeMoves(
-            ElectionConfig electionConfig,
-            ReplicaIndex index,
-            int controllerId,
-            Predicate<ClusterImage> leadersEmptyElr) {
+    NodeMoves(ElectionConfig electionConfig, ReplicaIndex index, int controllerId) {
         this.controllerId = controllerId;
-        this.leadersEmptyElr = leadersEmptyElr;
         this.electionConfig = electionConfig;
         this.index = index;
     }
@@ -69,8 +61,7 @@ public final class NodeMoves {
      * scans all topics, because only the controller has an index of replicas by node.
      */
     public static List<TopicPartition> needing(int node, ClusterImage image, ConfigPolicy policy, int max) {
-        return needing(
-                node, image.topics().values(), new ElectionConfig(policy, any -> true, any -> false), image, max);
+        return needing(node, image.topics().values(), new ElectionConfig(policy, any -> true), image, max);
     }
 
     private static List<TopicPartition> needing(
@@ -101,12 +92,11 @@ public final class NodeMoves {
      * @param crashed true if its disks may lack records that it had confirmed
      */
     void departed(int node, boolean crashed, Draft draft) {
-        boolean mayStayEligible = !crashed && leadersEmptyElr.test(draft.image());
         // This node has survived, so an ISR that contains it need not wait for its leader to prove that.
         change(
                 index.on(node, draft.image()),
                 draft,
-                (partition, rules) -> mayStayEligible && !partition.isr().contains(controllerId)
+                (partition, rules) -> !crashed && !partition.isr().contains(controllerId)
                         ? Leadership.fenced(partition, node, rules)
                         : Leadership.without(partition, node, crashed, rules));
     }
@@ -150,11 +140,10 @@ public final class NodeMoves {
             change(
                     index.on(node, draft.image()),
                     draft,
-                    (partition, rules) -> rules.handsOver()
-                                    && partition.leader() == node
-                                    && Demotion.canSpare(partition, follower, rules.minInSync())
-                            ? Leadership.without(partition, follower, false, rules)
-                            : Optional.empty());
+                    (partition, rules) ->
+                            partition.leader() == node && Demotion.canSpare(partition, follower, rules.minInSync())
+                                    ? Leadership.without(partition, follower, false, rules)
+                                    : Optional.empty());
         }
         // The leader of a handover may be about to leave the ISR, which could then not spare this node.
         change(
@@ -176,16 +165,6 @@ public final class NodeMoves {
                         ordered, ordered.withLeader(node), electionConfig.of(topic, draft.image()))
                 .orElse(ordered);
         draft.emitEach(List.of(new PartitionChanged(topic.id(), after.after(before))));
-    }
-
-    /** Empties each ELR that only waits for its leader, because this node runs a release that would commit regardless. */
-    void downgraded(int node, Draft draft) {
-        change(index.on(node, draft.image()), draft, (partition, rules) -> Optional.of(partition)
-                .filter(it -> !it.elr().isEmpty()
-                        && it.late().isEmpty()
-                        && it.leader() != PartitionImage.NO_LEADER
-                        && it.isr().size() >= it.effectiveMinIsr(rules.minInSync()))
-                .map(it -> it.withElr(List.of(), List.of()).after(it)));
     }
 
     /** Elects leaders for the leaderless partitions of a node that has become active again. */

@@ -16,7 +16,17 @@ public final class ReleaseLevel {
 
     public static final short CURRENT = V0_7;
 
+    /** The oldest release that forms a cluster with this one. */
+    public static final String OLDEST_PEER = "0.6.0";
+
     private ReleaseLevel() {}
+
+    /** Returns the message for the operator of a node that is too old. */
+    public static String refusal(int node) {
+        return "Node " + node + " runs a release before " + OLDEST_PEER
+                + ", and only neighbouring releases form a cluster." + " Upgrade every such node to " + OLDEST_PEER
+                + " first, or stop all nodes and start them with the new release.";
+    }
 
     /** Returns true if every registered node is known to have this level. Only a registered node or the controller may ask. */
     public static boolean isReachedByAll(short level, ClusterImage image) {

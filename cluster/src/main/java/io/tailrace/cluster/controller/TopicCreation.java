@@ -126,7 +126,7 @@ final class TopicCreation {
                 : CreatedTopic.refused(topic.name(), written);
     }
 
-    /** A mirrored or restored topic keeps the configs of its original, and a cluster with older nodes its old defaults. */
+    /** A mirrored or restored topic keeps the configs of its original. */
     private Map<String, String> streamDefaults(String name, Map<String, String> requested, ClusterImage image) {
         if (!StreamTopics.isEnabled(requested)
                 || !ImportState.ofUsers(requested).equals(requested)) {

@@ -73,8 +73,7 @@ public final class LeaseGrants {
         grant.heardMs = nowMs;
         // The lease ends before the grant, because the clocks of two machines run at slightly different rates.
         grant.expiresMs = Math.max(grant.expiresMs, nowMs + Math.max(grantMs(timeoutMs), ping.heldMs() * 95 / 90));
-        long leaseMs = ping.withdraws() ? 0 : timeoutMs * 90 / 100;
-        return ping.version() == 0 ? Math.min(LeaseHolder.MAX_SHORT_GRANT_MS, leaseMs) : leaseMs;
+        return ping.withdraws() ? 0 : timeoutMs * 90 / 100;
     }
 
     /** A grant ends just before the round of pings that is due at the timeout. */

@@ -24,7 +24,7 @@ import java.util.Map;
  * voters has since <em>confirmed</em> it, by responding in no later term. Every later controller then begins this node's
  * session after that heartbeat, and the lease can outlast an election.
  *
- * <p>A controller before 0.6.0 may end a session early. While the cluster has such a node, the lease is <em>short</em>: a
+ * <p>A controller of 0.6.0 promises no session while it does not know the release of every node. The lease is then <em>short</em>: a
  * heartbeat counts for little more than its interval, and a grant only if it confirms the heartbeat.
  *
  * <p>Every duration runs from the sending of a request, by the steady clock, so a delay can only shorten the lease.
@@ -34,14 +34,13 @@ public final class LeaseHolder {
     /** The expiry of a lease that is not held. */
     public static final long NEVER = Long.MIN_VALUE / 2;
 
-    /** A new controller before 0.6.0 may fence a node that it has never heard after this time. */
-    static final long MAX_SHORT_GRANT_MS = 2_000;
+    /** The longest time for which a grant counts towards a short lease. */
+    private static final long MAX_SHORT_GRANT_MS = 2_000;
 
     /**
      * A heartbeat that the controller has accepted.
      *
-     * @param term the controller's term; 0 in a cluster with nodes before 0.5.0, where the heartbeat alone
-     *     gives the lease
+     * @param term the controller's term; 0 before the first heartbeat
      * @param sessionMs no controller ends a session sooner after a heartbeat; 0 for a short lease
      */
     public record Accepted(long sentMs, long term, long sessionMs) {}
@@ -145,9 +144,6 @@ public final class LeaseHolder {
     /** Returns the time at which the lease ends. */
     public long expiresMs(List<Integer> voterIds) {
         long sessionMs = heartbeat.sentMs() + (heartbeat.sessionMs() > 0 ? heartbeat.sessionMs() : shortSessionMs);
-        if (heartbeat.term() == 0) {
-            return sessionMs;
-        }
         long[] ends = new long[voterIds.size()];
         for (int i = 0; i < ends.length; i++) {
             Voter voter = voters.get(voterIds.get(i));

@@ -9,9 +9,8 @@ import java.util.Map;
  *
  * @param brokerEpoch the sender's broker epoch, or -1 before its registration
  * @param withdraws true if the sender has given up its lease, and wants to be replaced at once
- * @param followsSkip true if the sender has left the receiver out of its previous round, as its {@link PingSchedule} allows.
- *     Only voters before 0.6.0 use it
- * @param version {@link #VERSION}, or 0 before 0.6.0
+ * @param followsSkip unused, but nodes of 0.6.0 expect the field
+ * @param version {@link #VERSION}
  * @param heldMs the rest of the receiver's earlier grants, which it forgets when it restarts
  * @param diskMs the sender's current disk latency
  * @param overdue the nodes whose response the sender is missing
@@ -36,9 +35,9 @@ public record Ping(
         overdue = List.copyOf(overdue);
     }
 
-    /** Creates a ping as nodes before 0.6.0 send it. */
-    public Ping(int nodeId, long brokerEpoch, boolean withdraws, boolean followsSkip) {
-        this(nodeId, brokerEpoch, withdraws, followsSkip, 0, 0, 0, List.of());
+    /** Creates a ping without further reports. */
+    public Ping(int nodeId, long brokerEpoch, boolean withdraws) {
+        this(nodeId, brokerEpoch, withdraws, false, VERSION, 0, 0, List.of());
     }
 
     /**
@@ -50,7 +49,7 @@ public record Ping(
      * @param leaseMs the responder does not report the sender for this long
      * @param missing the broker epoch of each node whose lease from the responder has ended, by node id
      * @param diskMs the responder's current disk latency
-     * @param version {@link #VERSION}, or 0 before 0.6.0
+     * @param version {@link #VERSION}
      * @param stalled the nodes whose disks do not respond in time
      * @param waiting the nodes that are missing a response from the sender
      * @param lacksController true if the controller of this term has answered no heartbeat of the responder for a session
@@ -73,9 +72,9 @@ public record Ping(
             waiting = List.copyOf(waiting);
         }
 
-        /** Creates a response as nodes before 0.6.0 send it. */
+        /** Creates a response without further reports. */
         public Reply(long term, List<Integer> voters, long leaseMs, Map<Integer, Long> missing, long diskMs) {
-            this(term, voters, leaseMs, missing, diskMs, 0, List.of(), List.of(), false);
+            this(term, voters, leaseMs, missing, diskMs, VERSION, List.of(), List.of(), false);
         }
     }
 }

@@ -52,9 +52,6 @@ public final class PingSchedule {
         }
     }
 
-    /** A node to ping, and the value of {@link Ping#followsSkip} for it. */
-    public record Target(int nodeId, boolean followsSkip) {}
-
     private final int nodeId;
     private final long timeoutMs;
     private final Map<Integer, Link> links = new TreeMap<>();
@@ -74,9 +71,8 @@ public final class PingSchedule {
      *
      * @param isGrantedByAll true if this node holds its lease from every voter
      */
-    public List<Target> nextRound(ClusterImage image, List<Integer> voters, boolean isGrantedByAll, long nowMs) {
+    public List<Integer> nextRound(ClusterImage image, List<Integer> voters, boolean isGrantedByAll, long nowMs) {
         boolean isSlowRound = round++ % SLOW_ROUNDS == 0;
-        List<Integer> skippedBefore = skipped;
         skipped = isGrantedByAll && !waitsForAny(voters) ? spareVoters(voters) : List.of();
         Collection<Integer> nodes = voters;
         if (isSlowRound) {
@@ -86,7 +82,7 @@ public final class PingSchedule {
         }
         BrokerImage self = image.brokers().get(nodeId);
         boolean isFenced = self != null && self.fenced();
-        List<Target> targets = new ArrayList<>();
+        List<Integer> targets = new ArrayList<>();
         for (int node : nodes) {
             if (node == nodeId || skipped.contains(node)) {
                 continue;
@@ -104,7 +100,7 @@ public final class PingSchedule {
             } else if (isDue) {
                 link.waitingSinceMs = nowMs - link.waitedMs(nowMs);
                 link.isWaiting = true;
-                targets.add(new Target(node, skippedBefore.contains(node)));
+                targets.add(node);
             }
         }
         return targets;

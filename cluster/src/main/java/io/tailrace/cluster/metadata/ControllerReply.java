@@ -92,8 +92,8 @@ public sealed interface ControllerReply {
      *     runs a release that does not report it
      * @param slowCopies the partitions that are being moved to this node, and that it copies more slowly than producers
      *     write
-     * @param leaseTerm the controller's term; 0 if the cluster has a node of a release that grants no leases
-     * @param sessionMs the shortest session that any node would apply as the controller; 0 beside a node before 0.6.0
+     * @param leaseTerm the controller's term; 0 if the heartbeat is refused
+     * @param sessionMs the shortest session that any node would apply as the controller; 0 if it is unknown
      */
     record HeartbeatTaken(
             Outcome outcome,

@@ -9,7 +9,7 @@ import java.util.List;
  * @param diskMs the typical time of a small, synced write on its slowest disk
  * @param unreachable the nodes that do not respond to its pings
  * @param diskBytesPerSecond the recent reads and writes of its process; 0 if unknown
- * @param sessionMs its session timeout, which applies if it becomes the controller; 0 before 0.6.0
+ * @param sessionMs its session timeout, which applies if it becomes the controller; 0 if unknown
  * @param isUnanswered true if its heartbeats have had no response for a session
  */
 public record NodeHealth(
@@ -25,7 +25,7 @@ public record NodeHealth(
         unreachable = List.copyOf(unreachable);
     }
 
-    /** Creates a report as nodes before 0.6.0 send it. */
+    /** Creates a report with only the disk latency and the links. */
     public NodeHealth(long diskMs, List<Integer> unreachable) {
         this(diskMs, unreachable, 0, 0, false);
     }

@@ -16,7 +16,6 @@ class AddressesTest {
                         Addresses.reads(12),
                         Addresses.lookups(12),
                         Addresses.presence(12),
-                        Addresses.signals(12),
                         Addresses.polling(12),
                         Addresses.audience(12),
                         Addresses.schemas(12),

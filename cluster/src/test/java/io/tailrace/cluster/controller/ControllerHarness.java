@@ -27,6 +27,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.ControllerRequest.RegisterBroker;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.ArrayDeque;
@@ -37,7 +38,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /** A controller with a log in memory. Entries are committed when the test says so, or at once by {@link #ask}. */
@@ -62,6 +65,7 @@ public final class ControllerHarness {
 
     public long longestNs;
     private long nextRequest;
+    private final ReplicaIndex index = new ReplicaIndex();
 
     ControllerHarness(ControllerConfig config, ConfigPolicy policy) {
         controller = new Controller(config, policy);
@@ -183,6 +187,35 @@ public final class ControllerHarness {
         return reply.partitions().get(0);
     }
 
+    /** Lets all leaders complete their handovers, as running nodes do. Returns true if there was one. */
+    public boolean resign() {
+        return resign(any -> true);
+    }
+
+    public boolean resign(IntPredicate isRunning) {
+        boolean hasResigned = false;
+        for (TopicPartition name : List.copyOf(index.handingOver(published))) {
+            TopicImage topic = published.topic(name.topic()).orElseThrow();
+            PartitionImage now = topic.partitions().get(name.partition());
+            if (now.handingOver() && isRunning.test(now.leader())) {
+                List<IsrMember> isr =
+                        now.isr().stream().map(it -> new IsrMember(it, -1)).toList();
+                alter(
+                        now.leader(),
+                        new IsrChange(
+                                topic.id(),
+                                now.index(),
+                                now.leaderEpoch(),
+                                now.partitionEpoch(),
+                                isr,
+                                List.of(),
+                                true));
+                hasResigned = true;
+            }
+        }
+        return hasResigned;
+    }
+
     /** Sends the request, commits all entries, and returns the reply. */
     public ControllerReply ask(ControllerRequest request) {
         long id = submit(request);
@@ -190,7 +223,7 @@ public final class ControllerHarness {
         return Optional.ofNullable(replies.get(id)).orElseThrow();
     }
 
-    long submit(ControllerRequest request) {
+    public long submit(ControllerRequest request) {
         long id = nextRequest++;
         step(new Submitted(id, request, new TopicIds.Seed(11 + id, 13 + id)));
         return id;

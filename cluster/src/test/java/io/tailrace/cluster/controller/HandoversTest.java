@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
 import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
-import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
@@ -23,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,7 +43,6 @@ class HandoversTest {
                     new PermissivePolicy())
             .withNodes("a", "a");
     private final Set<Integer> stopping = new HashSet<>();
-    private final Set<Integer> earlierRelease = new HashSet<>();
     private final Map<Integer, List<Integer>> unreachable = new HashMap<>();
 
     @BeforeEach
@@ -91,11 +88,7 @@ class HandoversTest {
     @Test
     void movesAHotLeaderByAHandover() {
         Draft draft = new Draft(harness.published());
-        new NodeMoves(
-                        new ElectionConfig(new PermissivePolicy(), any -> true, any -> true),
-                        new ReplicaIndex(),
-                        1,
-                        any -> true)
+        new NodeMoves(new ElectionConfig(new PermissivePolicy(), any -> true), new ReplicaIndex(), 1)
                 .prefer(1, harness.published().topic("t").orElseThrow(), harness.partition(), draft);
 
         PartitionImage after = draft.image().partition("t", 0).orElseThrow();
@@ -199,18 +192,6 @@ class HandoversTest {
     }
 
     @Test
-    void movesLeadersAtOnceWhileAnEarlierReleaseRuns() {
-        electNode2();
-        earlierRelease.add(2);
-        pass(1_000);
-        assertLedBy(2);
-
-        reassign(1, 3);
-
-        assertLedBy(1);
-    }
-
-    @Test
     void aNewControllerCompletesAHandover() {
         long request = electNode2();
         ClusterImage restored = ImageSnapshot.decode(ImageSnapshot.encode(harness.published()));
@@ -244,39 +225,6 @@ class HandoversTest {
         beat(3);
 
         assertLedBy(3);
-    }
-
-    @Test
-    void keepsNoFencedReplicaEligibleBesideALeaderThatWouldCommitWithoutIt() {
-        placeAwayFromTheController();
-        earlierRelease.add(2);
-        beat(2);
-
-        fence(3);
-
-        assertThat(harness.partition().elr()).isEmpty();
-    }
-
-    @Test
-    void emptiesTheElrBeforeADowngradedLeaderContinues() {
-        placeAwayFromTheController();
-        fence(3);
-        BrokerImage leader = harness.broker(2);
-        // After a stop of all nodes, the leader registers with a new controller, and has never been fenced.
-        harness.step(new ControllerEvent.LeadershipChanged(2, ControllerHarness.NODE));
-        assertThat(harness.partition().elr()).containsExactly(3);
-
-        harness.ask(new ControllerRequest.RegisterBroker(
-                2,
-                new Uuid(leader.incarnationId().getMostSignificantBits(), 77),
-                ControllerHarness.CLUSTER,
-                leader.endpoints(),
-                leader.rack(),
-                leader.epoch(),
-                Map.of()));
-
-        assertLedBy(2);
-        assertThat(harness.partition().elr()).isEmpty();
     }
 
     private void placeAwayFromTheController() {
@@ -344,9 +292,7 @@ class HandoversTest {
                 harness.published().version(),
                 false,
                 stopping.contains(node),
-                earlierRelease.contains(node)
-                        ? Map.of(NodeHealth.FEATURE, ON)
-                        : Map.of(NodeHealth.FEATURE, ON, Handovers.FEATURE, ON),
+                Map.of(NodeHealth.FEATURE, ON, Handovers.FEATURE, ON),
                 Optional.empty(),
                 Optional.of(new NodeHealth(2, unreachable.getOrDefault(node, List.of())))));
     }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.metadata.ControllerReply.TopicsCreated;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterReassignments;
-import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.ControllerRequest.FenceBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.IsrChange;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
@@ -93,6 +92,7 @@ class LateReplicasTest {
         assertThat(harness.partition().replicas()).hasSize(3);
 
         propose(List.of(), 1, 2, 3);
+        harness.resign();
         assertThat(harness.partition().replicas()).containsExactly(3);
     }
 
@@ -104,21 +104,10 @@ class LateReplicasTest {
     }
 
     @Test
-    void rejectsTheOptionUntilAllNodesKnowIt() {
-        heartbeat(2, Map.of(LateSyncs.FEATURE, (short) 1));
-        heartbeat(3, Map.of("group.version", (short) 1));
-        assertThat(create("t").error()).isEqualTo(Errors.INVALID_CONFIG);
-        assertThat(create("t").message()).contains(LateSyncs.KEY, "Node 3", "Upgrade");
-
-        heartbeat(3, Map.of(LateSyncs.FEATURE, (short) 1));
+    void acceptsTheOptionExceptForInternalTopics() {
         assertThat(create("t").isOk()).isTrue();
         Stream.of("__consumer_offsets", "__transaction_state", "__share_group_state", "_schemas")
                 .forEach(internal -> assertThat(create(internal).message()).contains("internal topic"));
-    }
-
-    private void heartbeat(int node, Map<String, Short> features) {
-        harness.ask(new BrokerHeartbeat(
-                node, harness.broker(node).epoch(), harness.published().version(), false, false, features));
     }
 
     private Outcome create(String name) {

@@ -59,6 +59,7 @@ class ReassignmentTest {
         assertThat(harness.partition().isr()).containsExactly(2, 1);
 
         inSync(2, 1, 3);
+        harness.resign();
         assertThat(harness.partition().replicas()).containsExactly(3, 1);
         assertThat(harness.partition().isr()).containsExactlyInAnyOrder(3, 1);
         assertThat(harness.partition().removingReplicas()).isEmpty();
@@ -74,6 +75,7 @@ class ReassignmentTest {
         assertThat(harness.partition().isr()).containsExactly(2, 1);
 
         inSync(2, 1, 3);
+        harness.resign();
         assertThat(harness.partition().replicas()).containsExactly(3, 1);
     }
 

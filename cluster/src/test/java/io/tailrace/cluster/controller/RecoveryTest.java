@@ -47,6 +47,7 @@ class RecoveryTest {
         cluster.ask(new ControllerRequest.AlterReassignments(
                 List.of(new ControllerRequest.Reassignment(moved, Optional.of(List.of(2)))), true));
         cluster.alter(1, cluster.inSync(new Integer[] {1, 2}));
+        cluster.resign();
         ClusterImage newer = cluster.published();
 
         ClusterImage misordered = Recovery.of(older, both, 1, 1);

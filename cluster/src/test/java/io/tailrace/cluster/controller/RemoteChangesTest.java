@@ -87,12 +87,9 @@ class RemoteChangesTest {
     }
 
     @Test
-    void aRecallNeedsUpgradedNodesAndEndsTieringOnlyWhileItIsOn() {
+    void aRecallEndsTieringOnlyWhileItIsOn() {
         assertThat(configure("t", Recall.KEY, "true").message()).contains("not tiered");
         begin();
-        assertThat(configure("t", Recall.KEY, "true").message()).contains("Upgrade it first");
-        report(2, RemoteImage.ATTACHED_LOGS);
-        report(3, RemoteImage.ATTACHED_LOGS);
         assertThat(completeRecall().isOk()).isFalse();
 
         assertThat(configure("t", Recall.KEY, "true").isOk()).isTrue();

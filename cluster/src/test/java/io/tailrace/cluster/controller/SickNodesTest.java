@@ -74,17 +74,6 @@ class SickNodesTest {
     }
 
     @Test
-    void usesNeitherLeasesNorReportsBesideAnEarlierRelease() {
-        assertThat(beat(3).leaseTerm()).isEqualTo(1);
-        harness.ask(new BrokerHeartbeat(
-                2, harness.broker(2).epoch(), harness.published().version(), false, false, Map.of()));
-
-        assertThat(beat(3).leaseTerm()).isZero();
-        miss(3, harness.nowMs + 1, 1);
-        assertThat(harness.broker(3).fenced()).isFalse();
-    }
-
-    @Test
     void keepsANodeFencedThatItCannotReach() {
         miss(3, harness.nowMs + 1, 1);
         health.put(1, new NodeHealth(2, List.of(3)));
@@ -150,7 +139,9 @@ class SickNodesTest {
         assertThat(harness.partition().leader()).isEqualTo(3);
 
         pass(2_000);
-        assertThat(harness.partition().leader()).isEqualTo(2);
+        assertThat(harness.partition().leader())
+                .as("node 2 cannot fetch from node 3")
+                .isEqualTo(1);
     }
 
     @ParameterizedTest
@@ -210,15 +201,12 @@ class SickNodesTest {
     }
 
     @Test
-    void promisesTheShortestSessionOfAllNodesAndNoneBesideOneThatShortensSessions() {
+    void promisesTheShortestSessionOfAllNodes() {
         assertThat(beat(3).sessionMs()).isEqualTo(6_000);
 
         health.put(2, new NodeHealth(2, List.of(), 0, 4_000, false));
         beat(2);
         assertThat(beat(3).sessionMs()).isEqualTo(4_000);
-
-        harness.ask(heartbeat(2, Map.of(NodeHealth.FEATURE, (short) 1)));
-        assertThat(beat(3).sessionMs()).isZero();
     }
 
     @Test
@@ -313,6 +301,7 @@ class SickNodesTest {
             harness.nowMs += 2_000;
             harness.published().brokers().keySet().forEach(this::beat);
             tick();
+            harness.resign();
         }
     }
 

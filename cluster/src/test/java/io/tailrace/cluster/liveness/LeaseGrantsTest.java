@@ -84,15 +84,10 @@ class LeaseGrantsTest {
     }
 
     @Test
-    void grantsAnOlderNodeAtMostTwoSeconds() {
-        assertThat(grants.grant(new Ping(2, 20, false, false), nowMs)).isEqualTo(2_000);
-    }
-
-    @Test
     void reportsAWithdrawnNodeAtOnce() {
         pingFor(1_000);
 
-        assertThat(grants.grant(new Ping(2, 20, true, false), nowMs)).isZero();
+        assertThat(grants.grant(new Ping(2, 20, true), nowMs)).isZero();
         assertThat(grants.missing(nowMs)).containsKey(2);
     }
 

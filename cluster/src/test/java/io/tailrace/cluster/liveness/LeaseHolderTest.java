@@ -86,13 +86,6 @@ class LeaseHolderTest {
     }
 
     @Test
-    void restsOnHeartbeatsAloneBesideAnEarlierRelease() {
-        holder.accepted(new Accepted(5_000, 0, 0));
-
-        assertThat(holder.expiresMs(VOTERS)).isEqualTo(8_000);
-    }
-
-    @Test
     void outlastsAnElectionUntilTheSessionOfTheLastConfirmedHeartbeatEnds() {
         holder.accepted(new Accepted(200, TERM, 6_000));
         ping(300, TERM, 1, 2, 3);

@@ -4,7 +4,6 @@ package io.tailrace.cluster.liveness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.controller.ControllerHarness;
-import io.tailrace.cluster.liveness.PingSchedule.Target;
 import io.tailrace.cluster.metadata.ClusterImage;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,10 +30,9 @@ class PingScheduleTest {
         Set<Integer> reachedBefore = Set.copyOf(voters);
         for (int round = 0; round < 10; round++) {
             Set<Integer> reached = new HashSet<>(Set.of(1));
-            for (Target target : round(voters, true)) {
-                assertThat(target.followsSkip()).isEqualTo(!reachedBefore.contains(target.nodeId()));
-                reached.add(target.nodeId());
-                schedule.answered(target.nodeId());
+            for (int target : round(voters, true)) {
+                reached.add(target);
+                schedule.answered(target);
             }
             assertThat(voters).filteredOn(reached::contains).hasSize(voters.size() / 2 + 1);
             assertThat(voters)
@@ -46,16 +44,16 @@ class PingScheduleTest {
 
     @Test
     void allVotersArePingedWhileOneDoesNotRespond() {
-        assertThat(round(THREE, true)).containsExactly(new Target(3, false));
+        assertThat(round(THREE, true)).containsExactly(3);
 
-        assertThat(round(THREE, true)).containsExactly(new Target(2, true), new Target(3, false));
+        assertThat(round(THREE, true)).containsExactly(2, 3);
         schedule.answered(2);
-        assertThat(round(THREE, true)).containsExactly(new Target(2, false), new Target(3, false));
+        assertThat(round(THREE, true)).containsExactly(2, 3);
     }
 
     @Test
     void allVotersArePingedWhileAGrantIsMissing() {
-        assertThat(round(THREE, false)).extracting(Target::nodeId).containsExactly(2, 3);
+        assertThat(round(THREE, false)).containsExactly(2, 3);
     }
 
     @ParameterizedTest
@@ -64,7 +62,7 @@ class PingScheduleTest {
         ClusterImage image = cluster(nodes);
         PingSchedule own = new PingSchedule(node, 3_000);
         if (THREE.contains(node)) {
-            image.brokers().values().forEach(it -> own.heard(new Ping(it.id(), it.epoch(), false, false), 0));
+            image.brokers().values().forEach(it -> own.heard(new Ping(it.id(), it.epoch(), false), 0));
         }
 
         assertThat(second(own, image, 0, -1)).hasSize(perSecond).isSubsetOf(THREE);
@@ -107,17 +105,17 @@ class PingScheduleTest {
     private static List<Integer> second(PingSchedule own, ClusterImage image, long fromMs, int silent) {
         List<Integer> pinged = new ArrayList<>();
         for (long nowMs = fromMs; nowMs < fromMs + 1_000; nowMs += Ping.INTERVAL_MS) {
-            for (Target target : own.nextRound(image, THREE, true, nowMs)) {
-                pinged.add(target.nodeId());
-                if (target.nodeId() != silent) {
-                    own.answered(target.nodeId());
+            for (int target : own.nextRound(image, THREE, true, nowMs)) {
+                pinged.add(target);
+                if (target != silent) {
+                    own.answered(target);
                 }
             }
         }
         return pinged;
     }
 
-    private List<Target> round(List<Integer> voters, boolean isGrantedByAll) {
+    private List<Integer> round(List<Integer> voters, boolean isGrantedByAll) {
         return schedule.nextRound(ClusterImage.empty("cluster"), voters, isGrantedByAll, 0);
     }
 }

@@ -239,7 +239,7 @@ final class ConsoleAudienceIT {
             browser.picture("overload");
 
             browser.open(web(1) + "#/pages");
-            browser.until("the gap", () -> browser.shows("partial No answer, or an earlier release: nodes 2, 3."));
+            browser.until("the gap", () -> browser.shows("partial No answer: nodes 2, 3."));
             browser.picture("connections-partial");
         } finally {
             producer.close(Duration.ZERO);

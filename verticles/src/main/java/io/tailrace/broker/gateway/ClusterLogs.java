@@ -6,6 +6,7 @@ import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.nodes.NodeCall;
 import io.tailrace.broker.nodes.NodeCalls;
+import io.tailrace.broker.nodes.NodeRequestException;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.Isolation;
@@ -29,8 +30,6 @@ import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.eventbus.ReplyException;
-import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.internal.VertxInternal;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -404,7 +403,7 @@ public final class ClusterLogs implements LogShards {
                                 it.message().isEmpty() ? null : it.message())
                         : Append.Result.refused(Errors.REQUEST_TIMED_OUT))
                 .otherwise(gone -> Append.Result.refused(
-                        gone instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS
+                        NodeRequestException.isUndelivered(gone)
                                 ? Errors.NOT_LEADER_OR_FOLLOWER
                                 : Errors.REQUEST_TIMED_OUT))
                 .map(result -> new Append.Reply(List.of(result)));

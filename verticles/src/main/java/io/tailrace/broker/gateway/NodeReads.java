@@ -3,6 +3,7 @@ package io.tailrace.broker.gateway;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.nodes.NodeRequestException;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.LogRequest;
@@ -23,8 +24,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
-import io.vertx.core.eventbus.ReplyException;
-import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.util.List;
@@ -102,7 +101,7 @@ public final class NodeReads {
     /**
      * Runs a read over the link to a node. The future completes on the caller's context.
      *
-     * @param single runs it as a call of its own, for a node that is starting, stopping or older than 0.6.0
+     * @param single runs it as a call of its own, for a node that is starting or stopping
      */
     <T> Future<T> ask(int node, Function<ReadLink, Future<T>> linked, Supplier<Future<T>> single) {
         if (channel == null || SteadyClock.nowMs() < unservedUntilMs.getOrDefault(node, Long.MIN_VALUE)) {
@@ -117,7 +116,7 @@ public final class NodeReads {
             }
         });
         return result.future().recover(failure -> {
-            boolean isUnserved = failure instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
+            boolean isUnserved = NodeRequestException.isUndelivered(failure);
             if (isUnserved) {
                 unservedUntilMs.put(node, SteadyClock.nowMs() + UNSERVED_MS);
             }

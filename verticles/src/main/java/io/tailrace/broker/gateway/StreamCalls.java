@@ -2,6 +2,7 @@
 package io.tailrace.broker.gateway;
 
 import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.nodes.NodeRequestException;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -13,8 +14,6 @@ import io.tailrace.protocol.durable.StreamWire;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.MessageConsumer;
-import io.vertx.core.eventbus.ReplyException;
-import io.vertx.core.eventbus.ReplyFailure;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.common.utils.Utils;
@@ -69,12 +68,9 @@ public final class StreamCalls implements DurableStreams.Leaders {
 
     private static Future<StreamReply> reply(int node, Future<Result> call) {
         return call.map(result -> StreamWire.reply(Utils.toArray(result.reply)))
-                .otherwise(
-                        failure -> failure instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS
-                                ? StreamReply.error(
-                                        Status.UNAVAILABLE,
-                                        "node " + node + " is starting or stopping, or its release has no streams")
-                                : StreamReply.error(
-                                        Status.UNKNOWN, "node " + node + " has not replied: " + failure.getMessage()));
+                .otherwise(failure -> NodeRequestException.isUndelivered(failure)
+                        ? StreamReply.error(Status.UNAVAILABLE, "node " + node + " is starting or stopping")
+                        : StreamReply.error(
+                                Status.UNKNOWN, "node " + node + " has not replied: " + failure.getMessage()));
     }
 }

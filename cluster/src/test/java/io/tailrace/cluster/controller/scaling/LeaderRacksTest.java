@@ -85,7 +85,9 @@ class LeaderRacksTest {
         assertThat(leaderRacks()).containsOnly("a");
         cluster.silent.removeAll(List.of(2, 5));
         cluster.settle();
-        cluster.harness.ask(new ElectLeaders(false, Optional.empty()));
+        cluster.harness.submit(new ElectLeaders(false, Optional.empty()));
+        cluster.harness.commitAll();
+        cluster.harness.resign();
         assertThat(leaderRacks()).containsOnly("b");
         cluster.silent.clear();
         cluster.settle();
@@ -148,11 +150,9 @@ class LeaderRacksTest {
     }
 
     @Test
-    void unknownRacksAndEarlierReleasesAreRefused() {
+    void unknownRacksAreRefused() {
         cluster.harness.created("a", 1, 3);
         assertThat(set("B").message()).contains("names no rack", "[a, b, c]");
-        cluster.tick(); // its heartbeats report no features, as those of an earlier release
-        assertThat(alter("b").message()).contains("Upgrade it first");
     }
 
     @Test

@@ -223,9 +223,9 @@ class ManyNodesTest {
         fence(2);
         long epoch = restart(2, true).brokerEpoch();
         var early = (HeartbeatTaken) harness.ask(new BrokerHeartbeat(2, epoch, epoch - 1, false, false, Map.of()));
-        assertThat(early).isEqualTo(new HeartbeatTaken(Outcome.ok(), false, true, false));
+        assertThat(early).isEqualTo(new HeartbeatTaken(Outcome.ok(), false, true, false).withLease(1, 6_000));
         var later = (HeartbeatTaken) harness.ask(new BrokerHeartbeat(2, epoch, epoch, false, false, Map.of()));
-        assertThat(later).isEqualTo(new HeartbeatTaken(Outcome.ok(), true, false, false));
+        assertThat(later).isEqualTo(new HeartbeatTaken(Outcome.ok(), true, false, false).withLease(1, 6_000));
         assertThat(harness.broker(2).fenced()).isFalse();
     }
 
@@ -357,6 +357,7 @@ class ManyNodesTest {
     void theLastTrustedReplicaStaysTheBestCandidateAfterItsCrash() {
         harness.place(1, 2, 3);
         fence(3);
+        alter(2, 2); // the leader continues alone
         fence(2);
         restart(2, false);
         assertThat(harness.partition().isr()).containsExactly(2);
@@ -382,6 +383,7 @@ class ManyNodesTest {
     void electsUncleanlyOnlyWhereTheTopicAllowsIt() {
         harness.place(1, 2, 3);
         fence(3);
+        alter(2, 2); // the leader continues alone
         fence(2);
         restart(3, true);
         beat(3);
@@ -417,6 +419,7 @@ class ManyNodesTest {
     void aNodeThatShutsDownIsRelievedFirstAndStopsWhenAllKnow() {
         harness.place(1, 2, 3, 1);
         assertThat(beat(2, true).shouldShutDown()).isFalse();
+        harness.resign();
         assertThat(harness.broker(2).leaving()).isTrue();
         assertThat(harness.broker(2).fenced()).isFalse();
         assertThat(harness.partition().leader()).isEqualTo(3);
@@ -459,6 +462,7 @@ class ManyNodesTest {
             beat(3);
             at(harness.nowMs + 1_000);
         }
+        harness.resign();
         assertThat(harness.partition().leader()).isEqualTo(2);
     }
 
@@ -472,7 +476,8 @@ class ManyNodesTest {
         assertThat(harness.partition().leader()).isEqualTo(2);
 
         AlteredPartition last = alter(2, 2, 3, 1);
-        assertThat(last.outcome().error()).isEqualTo(Errors.NEW_LEADER_ELECTED);
+        assertThat(last.outcome().error()).isEqualTo(Errors.NONE);
+        harness.resign();
         assertThat(harness.partition().replicas()).containsExactly(3, 1);
         assertThat(harness.partition().isr()).containsExactlyInAnyOrder(3, 1);
         assertThat(harness.partition().addingReplicas()).isEmpty();

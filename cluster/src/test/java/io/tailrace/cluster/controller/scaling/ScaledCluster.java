@@ -177,6 +177,15 @@ final class ScaledCluster {
         }
         harness.step(new Ticked());
         harness.commitAll();
+        resign();
+    }
+
+    private void resign() {
+        do {
+            if (calm) {
+                List<TopicPartition> unused = behind(); // judges each change by itself
+            }
+        } while (harness.resign(node -> !silent.contains(node)));
     }
 
     HeartbeatTaken beat(BrokerImage broker, boolean wantShutdown) {
@@ -189,6 +198,7 @@ final class ScaledCluster {
                 Map.of(),
                 Optional.ofNullable(disks.get(broker.id())).map(disk -> load(broker.id(), disk))));
         answers.put(broker.id(), answer);
+        resign();
         return answer;
     }
 
@@ -253,6 +263,7 @@ final class ScaledCluster {
                 alter(harness.published().topic(name.topic()).orElseThrow().id(), now, isr);
             }
         }
+        resign();
         return any;
     }
 

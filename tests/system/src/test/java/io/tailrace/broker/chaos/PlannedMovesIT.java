@@ -103,7 +103,6 @@ class PlannedMovesIT {
         }
     }
 
-    /** A release before 0.6.0 has no handover, so only idempotent producers are safe beside it. */
     @Test
     @EnabledIf(TestOptions.HAS_EARLIER)
     void anUpgradeAndADowngradeCostNoRecord() throws Exception {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.bench.LiveHeap;
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.Command;
@@ -42,8 +41,8 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Prints what subscribers of keys cost. Node 1 has all partitions, and further nodes are only gateways. It needs
- * {@code -Dtailrace.full=true} and {@code ss}; {@code -Dtailrace.earlier=JAR} measures that release instead.
+ * Bounds what subscribers of keys cost. Node 1 has all partitions, and further nodes are only gateways. It needs
+ * {@code -Dtailrace.full=true} and {@code ss}.
  */
 @Tag("cluster")
 @Timeout(900)
@@ -51,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
 @RunsAlone
 final class KeyedCostsIT {
 
-    private static final String EARLIER = TestOptions.earlier();
     private static final int CLIENTS = 2_000;
     private static final int USERS = 20_000;
     private static final int PARTITIONS = 48;
@@ -134,14 +132,10 @@ final class KeyedCostsIT {
 
     private void start(int nodes) throws Exception {
         cluster = new ClusterProcesses(dir, nodes);
-        List<String> command = new ArrayList<>(List.of(Command.jdkTool("java")));
-        command.addAll(NodeJvm.SMALL);
-        command.addAll(List.of("-jar", EARLIER));
         for (int node = 1; node <= nodes; node++) {
             ports.put(node, FreePorts.one());
             cluster.start(
                     node,
-                    EARLIER.isEmpty() ? NodeJvm.tailrace(NodeJvm.SMALL) : command,
                     "http.port",
                     ports.get(node).toString(),
                     "node.storage",

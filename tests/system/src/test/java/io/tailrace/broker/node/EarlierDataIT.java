@@ -44,7 +44,7 @@ final class EarlierDataIT {
     @ParameterizedTest
     @ValueSource(strings = {"version-1-stopped", "version-1-killed"})
     void opensAllDataOfAnEarlierRelease(String archive) throws Exception {
-        unpack(archive);
+        unpack(archive, dir);
         try (BrokerFixture node = BrokerFixture.start(dir);
                 Admin admin = node.admin()) {
             for (int partition = 0; partition < 2; partition++) {
@@ -93,7 +93,7 @@ final class EarlierDataIT {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private void unpack(String archive) throws IOException {
+    static void unpack(String archive, Path dir) throws IOException {
         try (InputStream in = EarlierDataIT.class.getResourceAsStream("/earlier-data/" + archive + ".zip");
                 ZipInputStream zip = new ZipInputStream(in)) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {

@@ -8,6 +8,7 @@ import io.tailrace.broker.backup.BackupCall.Declined;
 import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.bus.ShardSplit;
 import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.nodes.NodeRequestException;
 import io.tailrace.broker.store.Deadlines;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.transaction.TransactionCoordinators;
@@ -21,8 +22,6 @@ import io.tailrace.protocol.BackupProtocol;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
-import io.vertx.core.eventbus.ReplyException;
-import io.vertx.core.eventbus.ReplyFailure;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
@@ -146,8 +145,8 @@ public final class BackupVerticle extends VerticleBase {
         if (restore == null || token.isEmpty() || !restore.token().equals(token)) {
             AtomicLong polledNs = new AtomicLong(System.nanoTime());
             BooleanSupplier isAwaited = () -> !stopped && System.nanoTime() - polledNs.get() < ABANDONED_NS;
-            Future<String> report = runExclusively(
-                    preparingRestore, () -> new TopicRestore(services, folders(), this::ask, deadlines, isAwaited)
+            Future<String> report =
+                    runExclusively(preparingRestore, () -> new TopicRestore(services, folders(), deadlines, isAwaited)
                             .begin(request, dryRun));
             if (token.isEmpty() || report.failed()) {
                 return report;
@@ -357,8 +356,7 @@ public final class BackupVerticle extends VerticleBase {
             try {
                 responses.put(node, deadlines.await(response.future().toCompletionStage(), timeoutMs, "the call"));
             } catch (IOException failed) {
-                boolean hasNoHandler =
-                        failed.getCause() instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
+                boolean hasNoHandler = NodeRequestException.isUndelivered(failed.getCause());
                 responses.put(
                         node,
                         new Declined(hasNoHandler ? "it is starting, or has no backup.to" : Deadlines.reason(failed)));

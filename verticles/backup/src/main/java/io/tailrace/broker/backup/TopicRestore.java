@@ -40,14 +40,7 @@ import org.apache.kafka.common.internals.Topic;
  *
  * @param isAwaited returns false once the command has stopped polling
  */
-record TopicRestore(
-        BackupDependencies services,
-        FolderCache folders,
-        BackupNodes nodes,
-        Deadlines deadlines,
-        BooleanSupplier isAwaited) {
-
-    private static final long TIMEOUT_MS = 10_000;
+record TopicRestore(BackupDependencies services, FolderCache folders, Deadlines deadlines, BooleanSupplier isAwaited) {
 
     /**
      * A topic up to this size is always verified before it is created. Larger ones are not by default, because that
@@ -84,7 +77,6 @@ record TopicRestore(
         settings.remove(Recall.KEY); // it keeps all segments on the nodes, where the topic may not fit
         settings.putAll(request.settings());
         ControllerRequest.NewTopic wanted = newTopic(request, old, settings, live);
-        requireRestoringReleases(live);
         submit(new ControllerRequest.CreateTopics(List.of(wanted), true));
 
         Findings findings = new Findings(point);
@@ -190,25 +182,6 @@ record TopicRestore(
             } else if (sampled++ < SAMPLED_PARTITIONS) {
                 findings.sample(it.getKey(), it.getValue());
             }
-        }
-    }
-
-    /**
-     * Throws unless all nodes run a release that can restore topics. An older controller could not read the requests,
-     * and an older leader would accept producers during the restore.
-     */
-    private void requireRestoringReleases(ClusterImage live) throws IOException {
-        Map<Integer, BackupCall> running = new TreeMap<>();
-        live.brokers().values().stream()
-                .filter(node -> !node.fenced())
-                .forEach(node -> running.put(node.id(), new BackupCall.FindOffsets(0, List.of(), false)));
-        if (running.size() < live.brokers().size()) {
-            // Ask only the running nodes. One that is down gets no replica, and its release may be unknown.
-            nodes.askOrThrow(running, TIMEOUT_MS);
-        } else {
-            var knownToAll = new ControllerRequest.FeatureUpdate(
-                    ImportState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
-            submit(new ControllerRequest.UpdateFeatures(List.of(knownToAll), true));
         }
     }
 

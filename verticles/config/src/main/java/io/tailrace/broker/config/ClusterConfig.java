@@ -114,8 +114,8 @@ public record ClusterConfig(
             "auto",
             List.of("auto", "required", "off"),
             "Whether traffic between nodes is encrypted. Certificates are derived from cluster.secret, unless you set"
-                    + " listener.name.cluster.ssl.keystore.location and related keys. auto: encrypts, except with older releases that"
-                    + " cannot. required: rejects such nodes. off: never encrypts, and lets any process that reaches"
+                    + " listener.name.cluster.ssl.keystore.location and related keys. auto: encrypts, except with nodes that have it"
+                    + " off. required: rejects such nodes. off: never encrypts, and lets any process that reaches"
                     + " the ports send control messages.");
     static final Key<Integer> VOTERS = Key.integer(
             "cluster.voters",

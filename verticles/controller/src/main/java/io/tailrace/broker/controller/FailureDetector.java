@@ -383,7 +383,7 @@ public final class FailureDetector {
         checkDisks(nowMs, runningMs);
         checkLease();
         pingRound();
-        // The term is 0 beside an earlier release, which answers no pings.
+        // The term is 0 until the first heartbeat is accepted.
         expectsAnswers = holder.heartbeat().term() > 0;
         List<Integer> silent = schedule.unreachable(runningMs);
         if (!silent.equals(unreachable) || holder.needsHeartbeat(nowMs)) {
@@ -492,17 +492,15 @@ public final class FailureDetector {
         long brokerEpoch = heartbeat == null ? -1 : heartbeat.brokerEpoch();
         LeaseHolder.Accepted before = holder.heartbeat();
         boolean isGrantedByAll = holder.isGrantedByAll(voters, sentMs);
-        List<PingSchedule.Target> targets =
-                new ArrayList<>(schedule.nextRound(images.image(), voters, isGrantedByAll, runningMs));
-        targets.add(new PingSchedule.Target(nodeId, false));
+        List<Integer> targets = new ArrayList<>(schedule.nextRound(images.image(), voters, isGrantedByAll, runningMs));
+        targets.add(nodeId);
         List<Integer> overdue = schedule.overdue(runningMs);
-        for (PingSchedule.Target target : targets) {
-            int node = target.nodeId();
+        for (int node : targets) {
             Ping ping = new Ping(
                     nodeId,
                     brokerEpoch,
                     isWithdrawn,
-                    target.followsSkip(),
+                    false,
                     Ping.VERSION,
                     holder.heldMs(node, sentMs),
                     latency.currentMs(runningMs),

@@ -30,8 +30,8 @@ import java.util.TreeMap;
  */
 public final class NodeFeatures {
 
-    /** The feature of nodes that answer look-ups by key for other nodes. */
-    public static final String LOOKUPS = "key.lookups";
+    /** The feature of nodes that answer look-ups by key. A node of 0.6.0 asks no others. */
+    private static final String LOOKUPS = "key.lookups";
 
     private static final Map<String, FeatureLevels> LEVELS = Map.of(
             "metadata.version", new FeatureLevels((short) 7, (short) 30, (short) 30),
@@ -59,9 +59,11 @@ public final class NodeFeatures {
     /** @param hasRemoteStore whether this node can read tiered topics */
     public static Map<String, FeatureLevels> levels(boolean stores, boolean hasRemoteStore) {
         Map<String, FeatureLevels> all = new HashMap<>(LEVELS);
+        all.put(ReleaseLevel.FEATURE, new FeatureLevels((short) 0, ReleaseLevel.CURRENT, (short) 0));
         if (hasRemoteStore) {
             all.put(RemoteImage.FEATURE, new FeatureLevels((short) 0, RemoteImage.ATTACHED_LOGS, (short) 0));
         }
+        // Every supported release has the following, but nodes of 0.6.0 still check for them.
         all.put(ImportState.FEATURE, new FeatureLevels((short) 0, ImportState.SEALED_LOGINS, (short) 0));
         all.put(ImportState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LOOKUPS, new FeatureLevels((short) 0, (short) 1, (short) 0));
@@ -70,7 +72,6 @@ public final class NodeFeatures {
         all.put(LeaderRacks.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(NodeHealth.FEATURE, new FeatureLevels((short) 0, NodeHealth.WHOLE_SESSIONS, (short) 0));
         all.put(Handovers.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
-        all.put(ReleaseLevel.FEATURE, new FeatureLevels((short) 0, ReleaseLevel.CURRENT, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));
         }

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries pings over the {@link PingLinks}. It uses the event bus until a link is open, and for nodes before 0.6.0.
+ * Carries pings over the {@link PingLinks}. It uses the event bus until a link is open.
  *
  * <p>Runs on the context of the links. It calls the bus on the controller's context, because a new connection of the bus
  * stays on the thread of its first sender.
@@ -61,9 +61,7 @@ final class PingChannel {
         bus.askEvenIfFenced(nodeId, ping, timeoutMs)
                 .onSuccess(reply -> links.context().runOnContext(any -> {
                     onReply.accept(reply);
-                    if (reply.version() >= Ping.VERSION) {
-                        links.connect(nodeId);
-                    }
+                    links.connect(nodeId);
                 }));
     }
 

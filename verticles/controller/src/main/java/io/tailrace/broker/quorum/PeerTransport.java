@@ -39,6 +39,11 @@ public interface PeerTransport extends AutoCloseable {
      */
     boolean isGone(int nodeId, String address);
 
+    /** Returns true if a node runs a release that must not lead this one. */
+    default boolean isTooOld(int nodeId) {
+        return false;
+    }
+
     @Override
     void close();
 

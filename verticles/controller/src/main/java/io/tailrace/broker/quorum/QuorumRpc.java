@@ -2,6 +2,7 @@
 package io.tailrace.broker.quorum;
 
 import io.tailrace.broker.quorum.PeerTransport.Kind;
+import io.tailrace.cluster.controller.ReleaseLevel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
@@ -135,8 +136,17 @@ final class QuorumRpc implements RaftServerRpc {
         }
     }
 
+    /** A node that is too old gets no vote and no follower. It still gets the log, so it finds the controller that tells it why. */
+    private void checkSender(RaftRpcRequestProto header) throws IOException {
+        int sender = QuorumConfig.Voter.nodeIdOf(header.getRequestorId().toStringUtf8());
+        if (transport.isTooOld(sender)) {
+            throw new IOException(ReleaseLevel.refusal(sender));
+        }
+    }
+
     private byte[] vote(RequestVoteRequestProto request) throws IOException {
         checkRecipient(request.getServerRequest());
+        checkSender(request.getServerRequest());
         RequestVoteReplyProto reply = server.requestVote(request);
         if (request.getPreVote()) {
             firstElection.askedBy(
@@ -157,6 +167,7 @@ final class QuorumRpc implements RaftServerRpc {
 
     private byte[] append(AppendEntriesRequestProto request) throws IOException {
         checkRecipient(request.getServerRequest());
+        checkSender(request.getServerRequest());
         AppendEntriesReplyProto reply = server.appendEntries(vote.toMember(request));
         kept.isIn(request.getLeaderTerm());
         vote.look(request.getServerRequest().getRaftGroupId().getId());
@@ -165,6 +176,7 @@ final class QuorumRpc implements RaftServerRpc {
 
     private byte[] install(InstallSnapshotRequestProto request) throws IOException {
         checkRecipient(request.getServerRequest());
+        checkSender(request.getServerRequest());
         InstallSnapshotReplyProto reply = server.installSnapshot(request);
         vote.look(request.getServerRequest().getRaftGroupId().getId());
         return reply.toByteArray();

@@ -3,7 +3,6 @@ package io.tailrace.broker.mirror;
 
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
-import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
 import io.vertx.core.Future;
@@ -29,10 +28,9 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
 
     /** Starts the mirror, and returns the lines of the command's report. */
     Future<List<String>> run(MirrorSettings settings) {
-        return allNodesHave((short) 1)
-                .compose(able -> logIn(settings)
-                        .recover(failure -> Future.failedFuture(new MirrorException(
-                                "Cannot use the source " + settings.source() + ": " + explain(failure)))))
+        return logIn(settings)
+                .recover(failure -> Future.failedFuture(
+                        new MirrorException("Cannot use the source " + settings.source() + ": " + explain(failure))))
                 .compose(this::define);
     }
 
@@ -101,23 +99,14 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
                 .withEmptyAt(before.map(MirrorSettings::emptyAtMs)
                         .orElse(own.following().isEmpty() ? System.currentTimeMillis() : 0));
         return own.change(new ControllerRequest.RaiseEpochs(List.of(), probe.producerId()))
-                .compose(raised -> allNodesHave(ImportState.SEALED_LOGINS)
-                        .map(own.seal().canSeal())
-                        .otherwise(false))
-                .compose(seals -> {
+                .compose(raised -> {
+                    boolean seals = own.seal().canSeal();
                     if (!seals && LoginSeal.hasSecrets(settings)) {
-                        report.add(
-                                "The source's login is stored unencrypted. Encryption needs cluster.secret, and this release on all nodes.");
+                        report.add("The source's login is stored unencrypted. Encryption needs cluster.secret.");
                     }
                     return vertx.executeBlocking(() -> seals ? own.seal().seal(settings) : settings, false);
                 })
                 .compose(stored -> own.change(new MirrorChange.Define(stored.values())))
                 .map(report);
-    }
-
-    private Future<Void> allNodesHave(short level) {
-        var update = new ControllerRequest.FeatureUpdate(
-                ImportState.FEATURE, level, ControllerRequest.Downgrade.NOT_ALLOWED);
-        return own.change(new ControllerRequest.UpdateFeatures(List.of(update), true));
     }
 }

@@ -161,8 +161,7 @@ public final class OwnCluster implements MirrorSide {
         List<Map.Entry<String, String>> changes = marks.entrySet().stream()
                 .filter(it -> !it.getValue().equals(stored.get(it.getKey())))
                 .toList();
-        Future<Void> done =
-                changes.isEmpty() || isController() ? Future.succeededFuture() : checkControllerStoresMarks();
+        Future<Void> done = Future.succeededFuture();
         for (int from = 0; from < changes.size(); from += MARKS_PER_REQUEST) {
             Map<String, String> set = new TreeMap<>();
             List<String> removed = new ArrayList<>();
@@ -176,23 +175,6 @@ public final class OwnCluster implements MirrorSide {
             done = done.compose(before -> change(new MirrorChange.Mark(set, removed)));
         }
         return done;
-    }
-
-    /**
-     * Fails if the controller runs a release that cannot decode {@link MirrorChange.Mark}, and would never respond to
-     * it. The check is a dry run of a feature update to level 0, which succeeds regardless of the other nodes. They may
-     * be down, and earlier releases can replay the resulting records.
-     */
-    private Future<Void> checkControllerStoresMarks() {
-        var update = new ControllerRequest.FeatureUpdate(
-                ImportState.MARKS_FEATURE, (short) 0, ControllerRequest.Downgrade.NOT_ALLOWED);
-        return controller
-                .submit(new ControllerRequest.UpdateFeatures(List.of(update), true), CONTROLLER_TIMEOUT_MS)
-                .compose(reply -> reply instanceof ControllerReply.FeaturesUpdated it
-                                && !it.outcome().isOk()
-                        ? Future.failedFuture(
-                                new MirrorException("The controller runs an earlier release; upgrade it."))
-                        : requireAccepted(reply));
     }
 
     Future<Void> change(MirrorChange change) {

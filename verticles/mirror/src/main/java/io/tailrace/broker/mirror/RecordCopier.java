@@ -34,8 +34,7 @@ final class RecordCopier {
     private static final long MAX_BACKOFF_MS = 1_000;
 
     /**
-     * The pause after the mirror's state could not be stored. It is long, because each failure is logged, and it recurs
-     * as long as the controller runs an earlier release.
+     * The pause after the mirror's state could not be stored. It is long, because each failure is logged.
      */
     private static final long STORE_BACKOFF_MS = 5_000;
 

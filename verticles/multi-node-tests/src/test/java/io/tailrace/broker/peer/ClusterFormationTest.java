@@ -3,6 +3,7 @@ package io.tailrace.broker.peer;
 
 import static io.tailrace.support.Eventually.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.peer.ClusterFormation.Identity;
 import io.tailrace.broker.trust.NodeTls;
@@ -341,6 +342,61 @@ class ClusterFormationTest {
         Awaitility.await().atMost(TIMEOUT).until(() -> first.conflict().isPresent());
         known.set(0);
         Awaitility.await().atMost(TIMEOUT).until(() -> first.conflict().isEmpty());
+    }
+
+    @Test
+    void aNodeDoesNotStartBesideAReleaseThatIsTooOld() throws Exception {
+        earlierNode(1, "\"\" is not of the form host:port", 2);
+        ClusterFormation starting = node(3, List.of(address(1)), 0);
+        await(starting.checkReleases());
+
+        earlierNode(2, "this node is starting itself", 2);
+
+        assertThatThrownBy(() -> await(starting.checkReleases())).hasMessageContainingAll("Node 2", "to 0.6.0 first");
+    }
+
+    @Test
+    void anOldNodeThatReturnsIsRefusedAndPreventsNoStart() throws Exception {
+        List<PeerAddress> all = List.of(address(1), address(2), address(3));
+        ClusterFormation leader = member(1, all, "the cluster", () -> 1);
+        await(leader.checkReleases());
+        PeerVerticle old = earlierNode(2, "this is cluster x", 1);
+        Awaitility.await().atMost(TIMEOUT).until(() -> leader.isTooOld(2));
+
+        var join = new FormationMessages.Join(2, "directory", address(2), "the cluster", false);
+        assertThatThrownBy(() -> await(old.call(address(1), PeerVerticle.JOIN, join.encode(), TIMEOUT.toMillis())))
+                .hasMessageContaining("to 0.6.0 first");
+        await(node(3, all, 0).checkReleases());
+        assertThat(leader.refusal().isComplete()).isFalse();
+
+        await(vertx.undeploy(old.deploymentID()));
+        member(2, all, "the cluster", () -> 1);
+        Awaitility.await().atMost(TIMEOUT).until(() -> !leader.isTooOld(2));
+    }
+
+    @Test
+    void aNodeStopsIfOldNodesStartLaterAndElectOneOfTheirs() throws Exception {
+        ClusterFormation first = member(1, List.of(address(2)), "the cluster", () -> -1);
+
+        earlierNode(2, "this is cluster x", 2);
+
+        assertThat(await(first.refusal())).hasMessageContaining("to 0.6.0 first");
+    }
+
+    /** Opens a port that responds as a release before 0.7.0 does. These differ in how they reject an empty request to join. */
+    private PeerVerticle earlierNode(int id, String rejection, int leader) throws Exception {
+        PeerVerticle peers = new PeerVerticle(address(id), new PeerSecret("a secret of the test"), TLS);
+        peers.serve(PeerVerticle.JOIN, request -> Future.failedFuture(rejection));
+        peers.serve(
+                PeerVerticle.HELLO,
+                request -> Future.succeededFuture(new NodeEndpoints(id, address(id), "earlier bus " + id, true)
+                        .toJson()
+                        .put("clusterId", "the cluster")
+                        .put("leaderId", leader)
+                        .put("leaderAddress", address(leader).toString())
+                        .toBuffer()));
+        await(vertx.deployVerticle(peers));
+        return peers;
     }
 
     private ClusterFormation member(int id, List<PeerAddress> told, String clusterId, IntSupplier leader)

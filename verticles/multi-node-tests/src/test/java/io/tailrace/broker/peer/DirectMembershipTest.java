@@ -197,13 +197,6 @@ class DirectMembershipTest {
         assertThat(nodes).noneMatch(node -> node.membership().begun().isComplete());
     }
 
-    @Test
-    void aNodeJoinsTheMembershipForOneOfAnEarlierRelease() throws Exception {
-        Node one = open(1, TLS);
-        one.membership().greeted(new NodeEndpoints(2, new PeerAddress("127.0.0.1", FreePorts.inARow(3)), "", false));
-        done(one.membership().begun());
-    }
-
     /** Hazelcast ends a member that does not merge in time, as when several nodes start together on a busy machine. */
     @Test
     void aMemberThatEndsInAMergeJoinsAgain() throws Exception {

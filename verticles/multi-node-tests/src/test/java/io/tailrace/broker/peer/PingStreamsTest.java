@@ -122,7 +122,7 @@ class PingStreamsTest {
 
     private boolean send(long number) {
         return CompletableFuture.supplyAsync(
-                        () -> sender.send(2, new Ping(1, number, false, false), reply -> replies.add(reply.term())),
+                        () -> sender.send(2, new Ping(1, number, false), reply -> replies.add(reply.term())),
                         task -> sender.context().runOnContext(any -> task.run()))
                 .orTimeout(Eventually.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .join();

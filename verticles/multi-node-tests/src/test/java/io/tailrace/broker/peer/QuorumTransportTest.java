@@ -54,7 +54,7 @@ class QuorumTransportTest {
         PeerVerticle peers =
                 new PeerVerticle(new PeerAddress("127.0.0.1", port), new PeerSecret("a secret of the test"), TLS);
         process.deployVerticle(peers).toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
-        QuorumTransport transport = new QuorumTransport(peers, node -> Optional.empty());
+        QuorumTransport transport = new QuorumTransport(peers, node -> Optional.empty(), node -> false);
         transport.onEnded(ended::add);
         return transport;
     }

@@ -2,6 +2,7 @@
 package io.tailrace.broker.partitions;
 
 import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.nodes.NodeRequestException;
 import io.tailrace.cluster.bus.CompareLogs;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
@@ -331,7 +332,7 @@ final class LogComparisons {
     }
 
     private static boolean isUnserved(Throwable cause) {
-        return cause instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
+        return NodeRequestException.isUndelivered(cause);
     }
 
     private void perform(Election election, Effect effect) {

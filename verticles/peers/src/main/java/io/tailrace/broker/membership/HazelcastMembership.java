@@ -38,12 +38,6 @@ public final class HazelcastMembership {
     /** Each heartbeat wakes six threads of the receiving member. */
     private static final int HEARTBEAT_S = 5;
 
-    /** Nodes before 0.6.0 read the id of a lost member from this attribute. */
-    private static final String NODE = "tailrace.node";
-
-    /** Earlier releases send a heartbeat every 2 s to members without this attribute. */
-    private static final String SLOW_HEARTBEATS = "tailrace.patient";
-
     /** Binds an address that no interface lists, such as 127.0.0.11. Hazelcast's list of interfaces rejects those. */
     private static final String BIND_ADDRESS = "hazelcast.local.localAddress";
 
@@ -55,9 +49,6 @@ public final class HazelcastMembership {
         Config config = new Config();
         config.setClusterName(membership.clusterName());
         config.setInstanceName("tailrace-" + membership.nodeId() + "-" + membership.port());
-        config.getMemberAttributeConfig()
-                .setAttribute(NODE, Integer.toString(membership.nodeId()))
-                .setAttribute(SLOW_HEARTBEATS, "true");
         properties(membership, config);
         network(membership, config.getAdvancedNetworkConfig());
         config.getJetConfig().setEnabled(false);

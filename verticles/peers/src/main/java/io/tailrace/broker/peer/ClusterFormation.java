@@ -74,6 +74,7 @@ public final class ClusterFormation {
     private final NodeEndpoints self;
     private final PeerNames names;
     private final ForeignNodes foreign;
+    private final PeerReleases releases;
 
     /** Guarded by itself. Use it through {@link #decide} and {@link #update}. */
     private final FormationMachine machine;
@@ -102,6 +103,7 @@ public final class ClusterFormation {
         this.machine = new FormationMachine(self, Founders.of(names.listed(), self.address(), nodes));
         this.names = names;
         this.foreign = new ForeignNodes(self.nodeId());
+        this.releases = new PeerReleases(peers, self);
         peers.serve(PeerVerticle.HELLO, this::greeted);
         peers.serve(PeerVerticle.JOIN, this::asked);
     }
@@ -130,7 +132,7 @@ public final class ClusterFormation {
         update(FormationMachine::onlyJoin);
     }
 
-    /** Completes with the reason if this node must stop, because its id is in use or its cluster was recovered without it. */
+    /** Completes with the reason if this node must stop, because its id is in use, its cluster was recovered without it, or its leader is too old. */
     public Future<Throwable> refusal() {
         return refusal.future();
     }
@@ -143,6 +145,18 @@ public final class ClusterFormation {
     /** Returns why this node is not ready, if another cluster serves at its addresses, or another process has its id. From any thread. */
     public Optional<String> conflict() {
         return foreign.conflict().or(() -> decide(FormationMachine::displacement));
+    }
+
+    /** Fails if the cluster runs a release that is too old. Call this after {@link #identify}, and before the data is opened. */
+    public Future<Void> checkReleases() {
+        return names.resolve()
+                .compose(
+                        listed -> releases.checkCluster(listed.values().stream().flatMap(List::stream)));
+    }
+
+    /** Returns true if a node is known to run a release that forms no cluster with this one. */
+    public boolean isTooOld(int nodeId) {
+        return releases.isTooOld(nodeId);
     }
 
     /** Where a node said it is. */
@@ -260,6 +274,7 @@ public final class ClusterFormation {
         }
         return found.claim(sender).onSuccess(holder -> {
             if (holder.isEmpty()) {
+                releases.met(sender.endpoints());
                 greeting.accept(sender.endpoints());
             }
         });
@@ -302,7 +317,8 @@ public final class ClusterFormation {
         if (!known.equals(join.address())) {
             return Future.failedFuture("node " + join.nodeId() + " is known at " + known);
         }
-        return door.admit(join.nodeId(), join.directoryId(), join.address(), join.observes())
+        return releases.checkNode(join.nodeId())
+                .compose(compatible -> door.admit(join.nodeId(), join.directoryId(), join.address(), join.observes()))
                 .map(Buffer.buffer());
     }
 
@@ -336,6 +352,10 @@ public final class ClusterFormation {
     }
 
     private Future<Void> endRound(Round round, Replies replies) {
+        // The old nodes were not running when this one started, and have since elected one of theirs.
+        replies.all()
+                .filter(it -> it.isFromLeaderOf(clusterId()) && isTooOld(it.leaderId()))
+                .forEach(it -> refusal.tryComplete(PeerReleases.refusal(it.leaderId())));
         QuorumView view = view();
         List<Effect> effects = decide(it -> it.endRound(round, replies, view, found.all()));
         Future<Void> joined = Future.succeededFuture();

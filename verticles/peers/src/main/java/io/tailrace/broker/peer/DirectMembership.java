@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Nodes announce themselves twice. They greet each other at the cluster port as soon as both run, and the bus works from then on. They also
  * join Hazelcast, with the same data as member attributes. Joining takes seconds, so the start does not wait for it ({@link #begin}).
- * Hazelcast finds nodes that sent no greeting, reports lost members, and is the only source for nodes of earlier releases.
+ * Hazelcast finds nodes that sent no greeting, and reports lost members.
  *
  * <p>A message fails at once if its node is unknown. It also does if the node does not serve the address yet, as that node's bus reports an
  * unknown codec.
@@ -56,11 +56,11 @@ public final class DirectMembership implements ClusterManager {
     /** The member attribute with the node id and the address of its cluster listener. */
     private static final String SEAT = "tailrace.seat";
 
-    /** The member attribute that says whether the node uses TLS. Releases without TLS do not set it. */
+    /** The member attribute that says whether the node uses TLS. */
     private static final String ENCRYPTS = "tailrace.tls";
 
     /**
-     * The member attribute in which Vert.x's own cluster manager, used by earlier releases, expects the event bus id.
+     * The member attribute in which Vert.x's own cluster manager expects the event bus id.
      */
     private static final String BUS_ID = "__vertx.nodeId";
 
@@ -156,9 +156,7 @@ public final class DirectMembership implements ClusterManager {
 
     /** Registers a node that sent a greeting, or responded to one. Thread-safe. */
     public void greeted(NodeEndpoints endpoints) {
-        if (endpoints.busId().isEmpty()) {
-            begin(); // a node of an earlier release, which only Hazelcast can find
-        } else {
+        if (!endpoints.busId().isEmpty()) {
             met(endpoints);
         }
     }

@@ -72,6 +72,11 @@ final class FormationMessages {
         static final Reply ANONYMOUS =
                 new Reply(Optional.empty(), "", "", Optional.empty(), false, 0, -1, Optional.empty(), FromLeader.NONE);
 
+        boolean isFromLeaderOf(String cluster) {
+            return clusterId.equals(cluster)
+                    && sender.filter(it -> it.nodeId() == leaderId).isPresent();
+        }
+
         Buffer encode() {
             if (sender.isEmpty()) {
                 return new JsonObject().toBuffer();

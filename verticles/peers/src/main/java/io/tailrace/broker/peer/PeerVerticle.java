@@ -64,6 +64,9 @@ public final class PeerVerticle extends VerticleBase {
     /** The request kind that turns a connection into a stream of pings. */
     static final int PINGS = 16;
 
+    /** The request kind that asks for a node's release ({@link PeerReleases}). */
+    static final int RELEASE = 17;
+
     /** The size of a response header: correlation id and status. */
     static final int ANSWER_HEAD_BYTES = 9;
 

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,7 @@ public final class QuorumTransport implements PeerTransport {
 
     private final PeerVerticle peers;
     private final IntFunction<Optional<PeerAddress>> moved;
+    private final IntPredicate isTooOld;
     private final ExecutorService threads;
 
     /** The node id behind each address that was called. */
@@ -65,9 +67,10 @@ public final class QuorumTransport implements PeerTransport {
      * @param moved returns the address that a node has announced; without one, the address from the Raft configuration
      *     applies
      */
-    public QuorumTransport(PeerVerticle peers, IntFunction<Optional<PeerAddress>> moved) {
+    public QuorumTransport(PeerVerticle peers, IntFunction<Optional<PeerAddress>> moved, IntPredicate isTooOld) {
         this.peers = peers;
         this.moved = moved;
+        this.isTooOld = isTooOld;
         this.threads = threads();
     }
 
@@ -206,6 +209,11 @@ public final class QuorumTransport implements PeerTransport {
             Thread.currentThread().interrupt();
             return false;
         }
+    }
+
+    @Override
+    public boolean isTooOld(int nodeId) {
+        return isTooOld.test(nodeId);
     }
 
     private PeerAddress addressOf(int nodeId, String admittedWith) {

@@ -21,9 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out which nodes cannot encrypt, by asking at their membership ports. A current node answers {@link #QUESTION} with the
- * same three bytes, a release without encryption with others. So nothing needs to be stored, and a node of an earlier release can
- * return at any time.
+ * Finds out which nodes run with {@code cluster.tls=off}, so that a rolling restart can turn encryption on. It asks at their
+ * membership ports: a node that encrypts answers {@link #QUESTION} with the same three bytes, and others with different ones.
  *
  * <p>Plain connections are accepted only while there is such a node. The question goes to the known nodes, not to the peer that
  * connects.

@@ -2,6 +2,7 @@
 package io.tailrace.broker.registry;
 
 import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.nodes.NodeRequestException;
 import io.tailrace.broker.time.Backoff;
 import io.tailrace.broker.time.Deadline;
 import io.tailrace.broker.time.Retry;
@@ -13,8 +14,6 @@ import io.tailrace.schemas.registry.RegistryRecord;
 import io.tailrace.schemas.registry.RegistryRequest;
 import io.vertx.core.Future;
 import io.vertx.core.eventbus.MessageConsumer;
-import io.vertx.core.eventbus.ReplyException;
-import io.vertx.core.eventbus.ReplyFailure;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,8 +79,7 @@ final class LeaderCalls {
     private Future<WriteOutcome> forward(int leader, RegistryRequest request) {
         return channel.askLeader(leader, request, REPLY_MS, image -> leader(image) != leader)
                 .otherwise(failure -> {
-                    boolean isUnsent =
-                            failure instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
+                    boolean isUnsent = NodeRequestException.isUndelivered(failure);
                     return WriteOutcome.failed(
                             RegistryError.FORWARDING_FAILED,
                             "Node " + leader + ", the leader of " + RegistryRecord.TOPIC

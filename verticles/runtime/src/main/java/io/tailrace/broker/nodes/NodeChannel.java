@@ -15,7 +15,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
-import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.internal.VertxInternal;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -28,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * Typed requests between nodes, to one event bus address on each node. The channel encodes the messages, applies the
  * timeout, and stops waiting for a node that is lost.
  *
- * <p>Thread-safe. Futures complete on the caller's context. A request that fails may still have been carried out.
+ * <p>Thread-safe. Futures complete on the caller's context. A failure tells whether the request may have been carried
+ * out ({@link NodeRequestException}).
  *
  * @param <Q> the type of requests
  * @param <R> the type of responses
@@ -111,7 +111,7 @@ public final class NodeChannel<Q, R> {
         return channel;
     }
 
-    /** Creates a channel that is safe beside older releases, which would fail on an unknown codec. */
+    /** Creates a channel without a codec. A request to a node that does not serve it times out. */
     public static <Q, R> NodeChannel<Q, R> withBuffers(
             Vertx vertx, MetadataView metadata, IntFunction<String> addresses, Class<Q> requests, Class<R> responses) {
         return new NodeChannel<>(
@@ -119,7 +119,7 @@ public final class NodeChannel<Q, R> {
     }
 
     /**
-     * Fails with {@link ReplyException} on a timeout, without a receiver, or if the node is fenced or restarts. A node
+     * Fails with {@link NodeRequestException} on a timeout, without a receiver, or if the node is fenced or restarts. A node
      * that is fenced already has only a second to respond.
      */
     public Future<R> ask(int nodeId, Q request, long timeoutMs) {
@@ -148,13 +148,8 @@ public final class NodeChannel<Q, R> {
                         : Future.failedFuture(translate(nodeId, reply.cause())));
     }
 
-    /** A node registers a codec when it starts to serve the channel, so one without the codec has no receiver. */
     private static Throwable translate(int nodeId, Throwable failure) {
-        return failure instanceof ReplyException it
-                        && it.failureType() == ReplyFailure.ERROR
-                        && String.valueOf(it.getMessage()).startsWith("No message codec")
-                ? new ReplyException(ReplyFailure.NO_HANDLERS, "node " + nodeId + " does not serve this request yet")
-                : failure;
+        return failure instanceof ReplyException it ? NodeRequestException.of(nodeId, it) : failure;
     }
 
     private Promise<R> promise() {

@@ -6,8 +6,6 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.eventbus.ReplyException;
-import io.vertx.core.eventbus.ReplyFailure;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,7 +30,7 @@ public final class PendingNodeRequests {
         void failIfObsolete(ClusterImage image) {
             try {
                 if (isObsolete.test(image)) {
-                    result.tryFail(new ReplyException(ReplyFailure.ERROR, reason.get()));
+                    result.tryFail(NodeRequestException.abandoned(reason.get()));
                 }
             } catch (RejectedExecutionException e) {
                 LOG.debug("the sender of a request has stopped", e);

@@ -10,8 +10,6 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.eventbus.ReplyException;
-import io.vertx.core.eventbus.ReplyFailure;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -73,9 +71,7 @@ final class TieredPeers {
             if (isDue && !node.fenced() && node.id() != dependencies.nodeId() && inFlight.add(node.id())) {
                 channel.ask(node.id(), new FindStore(), FIND_TIMEOUT_MS)
                         .map(Response::hasSucceeded)
-                        // An earlier release cannot answer, and must not fill the disks during an upgrade.
-                        .otherwise(cause ->
-                                cause instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS)
+                        .otherwise(false)
                         .onSuccess(hasStore -> {
                             inFlight.remove(node.id());
                             findings.put(node.id(), new Finding(node.epoch(), hasStore, SteadyClock.nowMs()));

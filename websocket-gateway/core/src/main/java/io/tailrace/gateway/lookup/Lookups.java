@@ -30,14 +30,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs each look-up at the leader of its partition, so that only the results cross the network. If the leader's release
- * is older than 0.6.0, this node does the same work with plain reads of the leader's log.
+ * Runs each look-up at the leader of its partition, so that only the results cross the network.
  *
  * <p>Thread-safe. Futures complete on the caller's context.
  */
@@ -157,12 +155,7 @@ public final class Lookups implements KeyLookups {
         if (leader == PartitionImage.NO_LEADER) {
             return Future.failedFuture(Errors.LEADER_NOT_AVAILABLE.exception());
         }
-        Future<T> result = leader == nodeId
-                ? here.get()
-                : there.get()
-                        .recover(failure -> failure instanceof UnsupportedVersionException
-                                ? here.get()
-                                : Future.failedFuture(failure));
+        Future<T> result = leader == nodeId ? here.get() : there.get();
         return result.recover(
                 failure -> hasMoved(metadata.image(), partitions, leader) ? again.get() : Future.failedFuture(failure));
     }

@@ -11,10 +11,8 @@ record NodeLoad(int node, State state, long connections) {
 
     enum State {
         SERVING,
-        /** The node is of a release before 0.6.0. It takes every client, however many it has. */
-        OLD,
         ISOLATED,
-        /** The node stops, has no gateway, or cannot be reached. */
+        /** The node starts, stops, has no gateway, or cannot be reached. */
         CLOSED,
         /** The node has not responded in time. */
         SILENT
@@ -25,7 +23,7 @@ record NodeLoad(int node, State state, long connections) {
         State state = Stream.of(State.values())
                 .filter(it -> it.name().equals(name))
                 .findFirst()
-                .orElse(State.OLD);
+                .orElse(State.CLOSED);
         return new NodeLoad(node, state, report.getLong("connections", 0L));
     }
 
@@ -39,6 +37,6 @@ record NodeLoad(int node, State state, long connections) {
     }
 
     boolean takesClients() {
-        return state == State.SERVING || state == State.OLD;
+        return state == State.SERVING;
     }
 }

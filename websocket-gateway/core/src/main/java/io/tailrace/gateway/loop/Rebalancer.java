@@ -60,9 +60,7 @@ final class Rebalancer {
         if (moved > 0) {
             reset();
         }
-        if (targets.isEmpty()
-                || connections <= mean
-                || peers.stream().anyMatch(it -> it.state() == NodeLoad.State.OLD)) {
+        if (targets.isEmpty() || connections <= mean) {
             // A node that has just registered does not serve yet.
             dueMs = nowMs + (serving.size() < peers.size() ? ROUND_MS : BALANCED_PAUSE_MS);
             return Optional.empty();

@@ -67,7 +67,7 @@ public final class Audience {
         load = source;
     }
 
-    /** Requests the load of a node. A node before 0.6.0 responds with its whole report. */
+    /** Requests the load of a node. */
     public Future<JsonObject> load(int node) {
         return request(node, LOAD);
     }
@@ -125,8 +125,7 @@ public final class Audience {
     }
 
     /**
-     * Requests the report of each live node. A node's future fails if it does not respond, which is the case for nodes
-     * of earlier releases.
+     * Requests the report of each live node. A node's future fails if it does not respond.
      */
     public Map<Integer, Future<JsonObject>> reports() {
         Map<Integer, Future<JsonObject>> reports = new TreeMap<>(Map.of(nodeId, Future.succeededFuture(report())));
@@ -140,18 +139,13 @@ public final class Audience {
 
     /**
      * Sends a query of {@link Connections} to each node. That includes fenced nodes, which can still have connections.
-     * A node's future fails if it does not respond, or is of an earlier release.
+     * A node's future fails if it does not respond.
      */
     public Map<Integer, Future<JsonObject>> query(JsonObject query) {
         Map<Integer, Future<JsonObject>> responses = new TreeMap<>();
         Stream.concat(Stream.of(nodeId), metadata.image().brokers().keySet().stream())
                 .distinct()
-                .forEach(node -> responses.put(
-                        node,
-                        request(node, query)
-                                .compose(it -> Connections.isResponse(it)
-                                        ? Future.succeededFuture(it)
-                                        : Future.failedFuture("node " + node + " is of an earlier release"))));
+                .forEach(node -> responses.put(node, request(node, query)));
         return responses;
     }
 

@@ -63,11 +63,6 @@ public final class Connections {
         return JsonObject.of("disconnect", user, "principal", principal);
     }
 
-    /** Returns true if the JSON is the response to a query. Nodes of earlier releases respond with their counts. */
-    static boolean isResponse(JsonObject json) {
-        return json.containsKey("total");
-    }
-
     /** Adds up responses. Connections of the user with exactly the searched name come first, then the newest. */
     public static JsonObject merge(JsonObject query, List<JsonObject> responses) {
         String text = query.getString("search", "");

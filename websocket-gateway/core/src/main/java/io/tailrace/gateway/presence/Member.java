@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.presence;
 
+import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import org.apache.kafka.common.Uuid;
+
 /**
  * A subscriber that appears in a presence list.
  *
@@ -17,6 +22,35 @@ public record Member(String id, Room room, String user, String name, String data
 
     Member since(long earlierMs) {
         return new Member(id, room, user, name, data, earlierMs);
+    }
+
+    JsonObject toJson() {
+        ByteBuffer key = room.key();
+        byte[] bytes = new byte[key == null ? 0 : key.remaining()];
+        if (key != null) {
+            key.duplicate().get(bytes);
+        }
+        return new JsonObject()
+                .put("id", id)
+                .put("topic", room.topicId().toString())
+                .put("key", key == null ? null : Base64.getEncoder().encodeToString(bytes))
+                .put("user", user)
+                .put("name", name)
+                .put("data", data)
+                .put("since", sinceMs);
+    }
+
+    static Member of(JsonObject json) {
+        String key = json.getString("key");
+        return new Member(
+                json.getString("id"),
+                new Room(
+                        Uuid.fromString(json.getString("topic")),
+                        key == null ? null : ByteBuffer.wrap(Base64.getDecoder().decode(key))),
+                json.getString("user"),
+                json.getString("name"),
+                json.getString("data"),
+                json.getLong("since"));
     }
 
     /** Returns the estimated heap size. */

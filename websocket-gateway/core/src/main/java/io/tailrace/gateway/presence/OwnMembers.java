@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.SequencedMap;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -73,7 +72,6 @@ final class OwnMembers {
 
     private final Announcements announcements;
     private final Consumer<String> onRoomChange;
-    private final Consumer<String> onMemberChange;
     private final Map<String, Own> members = new HashMap<>();
     private final Map<String, OwnRoom> rooms = new HashMap<>();
 
@@ -86,10 +84,9 @@ final class OwnMembers {
     private long time;
     private long memberBytes;
 
-    OwnMembers(Announcements announcements, Consumer<String> onRoomChange, Consumer<String> onMemberChange) {
+    OwnMembers(Announcements announcements, Consumer<String> onRoomChange) {
         this.announcements = announcements;
         this.onRoomChange = onRoomChange;
-        this.onMemberChange = onMemberChange;
     }
 
     /** Adds one subscription of a member. A known member keeps its place. */
@@ -244,22 +241,11 @@ final class OwnMembers {
             room.first = null;
             onRoomChange.accept(room.id);
         }
-        onMemberChange.accept(own.seat.id());
     }
 
     @Nullable
     OwnRoom room(String id) {
         return rooms.get(id);
-    }
-
-    @Nullable
-    Member find(String id) {
-        Own own = members.get(id);
-        return own == null ? null : own.seat.member();
-    }
-
-    Set<String> ids() {
-        return members.keySet();
     }
 
     /** Returns the time of the logical clock. */

@@ -80,10 +80,7 @@ public final class Presence implements Shareable {
         this.watchers = new RoomWatchers(vertx, rooms);
         this.signals = new Signals(context, this::relay);
         this.vertx.addCloseHook(closeHook);
-        context.runOnContext(here -> {
-            vertx.eventBus().consumer(Addresses.presence(nodeId), this::receive);
-            vertx.eventBus().consumer(Addresses.signals(nodeId), signals::receiveLegacy);
-        });
+        context.runOnContext(here -> vertx.eventBus().consumer(Addresses.presence(nodeId), this::receive));
         metadata.onChange(image -> onImage());
         onImage();
     }
@@ -277,11 +274,6 @@ public final class Presence implements Shareable {
                     .onFailure(
                             lost -> LOG.debug("node {} missed a message about presence; all is sent again", node, lost))
                     .onComplete(any -> scheduleFlush());
-        }
-
-        @Override
-        public void sendLegacy(int node, Signals.Signal signal) {
-            signals.sendLegacy(node, signal);
         }
 
         @Override

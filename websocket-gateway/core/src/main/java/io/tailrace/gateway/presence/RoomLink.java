@@ -37,7 +37,6 @@ final class RoomLink {
     /** A node that starts greets the others, which may be waiting for a message that its last process never got. */
     private boolean mustGreet = true;
 
-    private boolean isLegacy;
     private long unansweredSinceMs = NEVER;
 
     /** For a fenced node, the later of its fencing and its last reply. */
@@ -62,11 +61,6 @@ final class RoomLink {
         return session;
     }
 
-    /** Returns true if the other node is from before 0.6.0. It gets only heartbeats, which detect its upgrade. */
-    boolean isLegacy() {
-        return isLegacy;
-    }
-
     private void begin(long newSession, long nowMs) {
         if (received > 0 && views.markStale(node)) {
             staleSinceMs = Math.min(staleSinceMs, nowMs);
@@ -82,7 +76,6 @@ final class RoomLink {
 
     /** Returns true if the message is the next of the session, and must be applied. */
     boolean accept(RoomMessage message, long nowMs) {
-        isLegacy = false;
         retryMs = nowMs;
         if (!isInFlight && announcements.isEmpty()) {
             // Without rooms, this node does not repeat a failed message, so no reply would show that the other is back.
@@ -111,7 +104,7 @@ final class RoomLink {
         if (isInFlight || nowMs < retryMs) {
             return null;
         }
-        List<RoomEntry> entries = isLegacy ? List.of() : outbox.take();
+        List<RoomEntry> entries = outbox.take();
         boolean isBeatDue =
                 isFenced() ? nowMs - sentMs >= RETRY_MS : !announcements.isEmpty() && nowMs - sentMs >= Rooms.BEAT_MS;
         if (entries.isEmpty() && !isBeatDue && !mustGreet) {
@@ -130,7 +123,7 @@ final class RoomLink {
         if (ofSession != session) {
             return;
         }
-        if (reply == null) {
+        if (!(reply instanceof Long other)) {
             begin(session + 1, nowMs);
             retryMs = announcements.isEmpty() ? nowMs : nowMs + RETRY_MS;
             return;
@@ -138,10 +131,7 @@ final class RoomLink {
         isInFlight = false;
         unansweredSinceMs = NEVER;
         missedSinceMs = isFenced() ? nowMs : NEVER;
-        isLegacy = !(reply instanceof Long);
-        if (!(reply instanceof Long other)) {
-            begin(session + 1, nowMs);
-        } else if (other != session) {
+        if (other != session) {
             begin(Math.max(session, other) + 1, nowMs);
             mustGreet = true;
         }
@@ -155,7 +145,7 @@ final class RoomLink {
     void tick(long nowMs) {
         outbox.expireSignals(nowMs);
         boolean isSilent = unansweredSinceMs <= nowMs - (Rooms.SILENCE_MS - Rooms.BEAT_MS);
-        if (staleSinceMs <= nowMs - Rooms.GRACE_MS && (isSilent || isLegacy || outbox.isConfirmed(backlog))) {
+        if (staleSinceMs <= nowMs - Rooms.GRACE_MS && (isSilent || outbox.isConfirmed(backlog))) {
             staleSinceMs = NEVER;
             views.removeStale(node);
         }
@@ -166,8 +156,7 @@ final class RoomLink {
 
     /** Returns true if the first list of a room must still wait for the other node's response to an announcement. */
     boolean isAwaited(long announcement, long nowMs) {
-        return !isLegacy
-                && unansweredSinceMs > nowMs - (isFenced() ? FENCED_WAIT_MS : Rooms.REPLY_MS)
+        return unansweredSinceMs > nowMs - (isFenced() ? FENCED_WAIT_MS : Rooms.REPLY_MS)
                 && !outbox.isConfirmed(announcement);
     }
 

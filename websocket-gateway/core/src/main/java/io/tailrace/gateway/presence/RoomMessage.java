@@ -10,20 +10,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A message of a {@link RoomLink}. The reply is the receiver's session number.
  *
- * <p>Nodes before 0.6.0 listen at the same address. They take the message for a part of an unknown run of a
- * {@link PeerLink}, and reply {@code false}, by which the sender recognizes them.
- *
  * @param sequence counts the sender's messages in the session, from 0
  * @param time the sender's logical clock
  */
 record RoomMessage(int from, long session, long sequence, long time, List<RoomEntry> entries) {
 
-    static boolean isOne(JsonObject json) {
-        return json.containsKey("session");
-    }
-
     JsonObject toJson() {
-        return JsonObject.of("from", from, "run", "-", "begins", false)
+        return JsonObject.of("from", from)
                 .put("session", session)
                 .put("sequence", sequence)
                 .put("time", time)
@@ -58,7 +51,7 @@ record RoomMessage(int from, long session, long sequence, long time, List<RoomEn
             case RoomEntry.Mark it -> JsonArray.of("mark", it.number());
             case RoomEntry.Confirm it -> JsonArray.of("confirm", it.number());
             case RoomEntry.Put(String room, long view, Seat seat) ->
-                JsonArray.of("put", room, view, PeerMembers.json(seat.member()), seat.arrival(), seat.version());
+                JsonArray.of("put", room, view, seat.member().toJson(), seat.arrival(), seat.version());
             case RoomEntry.Remove it -> JsonArray.of("remove", it.room(), it.view(), it.member());
             case RoomEntry.Count it ->
                 JsonArray.of("count", it.room(), it.view(), it.detail().name(), it.members());
@@ -79,7 +72,7 @@ record RoomMessage(int from, long session, long sequence, long time, List<RoomEn
                 new RoomEntry.Put(
                         it.getString(1),
                         it.getLong(2),
-                        new Seat(PeerMembers.member(it.getJsonObject(3)), it.getLong(4), it.getLong(5)));
+                        new Seat(Member.of(it.getJsonObject(3)), it.getLong(4), it.getLong(5)));
             case "remove" -> new RoomEntry.Remove(it.getString(1), it.getLong(2), it.getString(3));
             case "count" ->
                 new RoomEntry.Count(it.getString(1), it.getLong(2), Detail.valueOf(it.getString(3)), it.getInteger(4));

@@ -7,7 +7,6 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
-import java.util.function.Consumer;
 
 /** What this node has yet to send to one other node in their session. It does no I/O. */
 final class RoomOutbox {
@@ -119,12 +118,6 @@ final class RoomOutbox {
         QueuedSignal first = signals.remove();
         signalBytes -= first.signal.heapBytes();
         return first;
-    }
-
-    void drainSignals(Consumer<Signals.Signal> out) {
-        while (!signals.isEmpty()) {
-            out.accept(removeSignal().signal);
-        }
     }
 
     void expireSignals(long nowMs) {

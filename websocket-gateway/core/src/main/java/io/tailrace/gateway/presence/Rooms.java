@@ -47,9 +47,6 @@ final class Rooms {
         /** Sends a message to another node's {@link Rooms#receive}. It completes later, within {@link Rooms#REPLY_MS}. */
         Future<Object> request(int node, JsonObject message);
 
-        /** Sends a signal to a node before 0.6.0. */
-        void sendLegacy(int node, Signals.Signal signal);
-
         /** Passes another node's signal to the listeners. */
         void deliver(Signals.Signal signal);
 
@@ -60,9 +57,8 @@ final class Rooms {
     private final int nodeId;
     private final Host host;
     private final Announcements announcements = new Announcements();
-    private final OwnMembers own = new OwnMembers(announcements, this::onRoomChange, this::onMemberChange);
+    private final OwnMembers own = new OwnMembers(announcements, this::onRoomChange);
     private final RoomViews views;
-    private final LegacyPeers legacy;
     private final Map<Integer, RoomLink> links = new HashMap<>();
     private Set<Integer> liveNodes = Set.of();
 
@@ -70,7 +66,6 @@ final class Rooms {
         this.nodeId = nodeId;
         this.host = host;
         this.views = new RoomViews(announcements, host::fits);
-        this.legacy = new LegacyPeers(nodeId, own, host);
     }
 
     /** Sets the nodes that are not fenced. */
@@ -78,9 +73,6 @@ final class Rooms {
         liveNodes = Set.copyOf(nodes);
         nodes.stream().filter(node -> node != nodeId).forEach(this::link);
         for (RoomLink link : links.values()) {
-            if (link.isFenced() && nodes.contains(link.node)) {
-                legacy.disconnect(link.node); // it may have restarted, and then needs all members at once
-            }
             link.setFenced(!nodes.contains(link.node), host.nowMs());
         }
     }
@@ -95,7 +87,6 @@ final class Rooms {
 
     void enter(Member member) {
         own.enter(member);
-        legacy.handOver(member.id());
     }
 
     void update(Member member) {
@@ -109,10 +100,6 @@ final class Rooms {
     private void onRoomChange(String room) {
         views.markChanged(room);
         links.values().forEach(link -> link.outbox.addChanges(room));
-    }
-
-    private void onMemberChange(String member) {
-        legacy.onOwnChange(member);
     }
 
     /** Sends a signal to the other nodes that have listeners for it. */
@@ -146,7 +133,6 @@ final class Rooms {
             merge.add(nodeId, here.first().values(), here.count());
         }
         view.parts.forEach((node, part) -> merge.add(node, part.seats.values(), part.count));
-        legacy.addTo(merge, room);
         merge.forEachMisplaced((node, place) -> {
             if (node == nodeId) {
                 own.inherit(place);
@@ -159,9 +145,6 @@ final class Rooms {
 
     /** Handles another node's message, and returns the reply. */
     Object receive(JsonObject json) {
-        if (!RoomMessage.isOne(json)) {
-            return legacy.receive(json, host.nowMs());
-        }
         RoomMessage message = RoomMessage.of(json);
         RoomLink link = link(message.from());
         own.observe(message.time());
@@ -205,7 +188,6 @@ final class Rooms {
     /** Reports changed rooms, and sends what is due. It must follow each group of other calls, and of replies. */
     void flush() {
         long nowMs = host.nowMs();
-        legacy.takeChanged().forEach(room -> views.markChanged(room.id()));
         // Sending comes first too, because it renews the wait for a node that was last tried long ago.
         links.values().forEach(link -> send(link, nowMs));
         views.report(
@@ -216,15 +198,6 @@ final class Rooms {
     }
 
     private void send(RoomLink link, long nowMs) {
-        if (link.isLegacy()) {
-            // A first report would end the grace period of the members of this node's last process.
-            if (!announcements.isEmpty()) {
-                legacy.connect(link.node);
-            }
-            link.outbox.drainSignals(signal -> host.sendLegacy(link.node, signal));
-        } else {
-            legacy.disconnect(link.node);
-        }
         RoomMessage message = link.poll(nodeId, own.time(), nowMs);
         if (message != null) {
             long session = message.session();
@@ -240,23 +213,18 @@ final class Rooms {
     void tick() {
         long nowMs = host.nowMs();
         own.tick(nowMs);
-        legacy.tick(nowMs);
         for (RoomLink link : List.copyOf(links.values())) {
             link.tick(nowMs);
             if (link.isLost(nowMs)) {
                 links.remove(link.node);
                 views.markStale(link.node);
                 views.removeStale(link.node);
-                legacy.disconnect(link.node);
-                legacy.forget(link.node);
             }
         }
     }
 
     boolean isIdle() {
-        return announcements.isEmpty()
-                && legacy.heapBytes() == 0
-                && links.values().stream().noneMatch(RoomLink::isFenced);
+        return announcements.isEmpty() && links.values().stream().noneMatch(RoomLink::isFenced);
     }
 
     int peers() {
@@ -265,13 +233,12 @@ final class Rooms {
 
     /** Returns the size of the members that this node keeps whether or not it watches their rooms. */
     long memberBytes() {
-        return own.memberBytes() + legacy.heapBytes();
+        return own.memberBytes();
     }
 
     long heapBytes() {
         return own.heapBytes()
                 + views.heapBytes()
-                + legacy.heapBytes()
                 + links.values().stream()
                         .mapToLong(link -> link.outbox.heapBytes())
                         .sum();

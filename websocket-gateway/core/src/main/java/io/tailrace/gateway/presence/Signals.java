@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.presence;
 
-import io.tailrace.cluster.bus.Addresses;
 import io.vertx.core.Context;
-import io.vertx.core.eventbus.DeliveryOptions;
-import io.vertx.core.eventbus.Message;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,8 +13,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes signals, which are transient messages such as typing indicators and cursor positions, to the listeners of a
@@ -26,15 +20,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class Signals {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Signals.class);
-
-    /** The limit for the signals that wait for an event loop, and for those in flight to nodes before 0.6.0. */
+    /** The limit for the signals that wait for an event loop. */
     private static final int MAX_QUEUED_BYTES = 8 << 20;
 
     private static final int OVERHEAD_BYTES = 250;
     private static final int LISTENER_BYTES = 8;
-    private static final int REQUEST_BYTES = 1_000;
-    private static final long TIMEOUT_MS = 2_000;
 
     /**
      * A transient message to the subscribers of a room.
@@ -72,9 +62,6 @@ public final class Signals {
     private final Consumer<Signal> relay;
     private final Map<Room, Set<Listener>> listeners = new ConcurrentHashMap<>();
     private final Semaphore queueBytes = new Semaphore(MAX_QUEUED_BYTES);
-
-    /** The bytes in flight to each node before 0.6.0. Only the relay's context uses it. */
-    private final Map<Integer, Integer> legacyBytes = new HashMap<>();
 
     /** @param relay sends a signal to other nodes; it is called on {@code relayContext} */
     Signals(Context relayContext, Consumer<Signal> relay) {
@@ -119,24 +106,5 @@ public final class Signals {
                 task.run();
             });
         }
-    }
-
-    /** Sends a signal to a node before 0.6.0, which needs a request for each. */
-    void sendLegacy(int node, Signal signal) {
-        int bytes = REQUEST_BYTES + signal.heapBytes();
-        if (legacyBytes.computeIfAbsent(node, first -> 0) < MAX_QUEUED_BYTES / legacyBytes.size()) {
-            legacyBytes.merge(node, bytes, Integer::sum);
-            relayContext
-                    .owner()
-                    .eventBus()
-                    .request(Addresses.signals(node), signal.toJson(), new DeliveryOptions().setSendTimeout(TIMEOUT_MS))
-                    .onComplete(any -> legacyBytes.merge(node, -bytes, Integer::sum))
-                    .onFailure(lost -> LOG.debug("a signal did not reach node {}", node, lost));
-        }
-    }
-
-    void receiveLegacy(Message<JsonObject> message) {
-        deliver(Signal.of(message.body()), this);
-        message.reply(true);
     }
 }

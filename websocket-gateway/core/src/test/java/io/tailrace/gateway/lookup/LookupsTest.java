@@ -107,17 +107,6 @@ final class LookupsTest {
     }
 
     @Test
-    void aGatewayHasAnIndexOnlyWhileTheLeaderRunsAnOlderRelease() {
-        cluster.olderRelease.add(1);
-        assertThat(find("k7", 100)).containsExactly(7L);
-        assertThat(isBuilt(3)).contains(true);
-
-        cluster.olderRelease.clear();
-        assignUntil(() -> isBuilt(3).isEmpty(), 1);
-        assertThat(isBuilt(1)).contains(true);
-    }
-
-    @Test
     void aReadSendsItsKeysAgainIfTheLeaderHasForgottenThem() {
         cluster = new OnePartition(vertx, dir, 100);
         List.of("a", "ab", "b", "bc").forEach(key -> cluster.append(key, "v"));

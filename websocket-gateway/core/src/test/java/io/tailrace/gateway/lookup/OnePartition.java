@@ -55,8 +55,6 @@ public final class OnePartition implements MetadataView {
     /** The nodes whose own replica does not respond, as if it had a long download. */
     final Set<Integer> stalled = ConcurrentHashMap.newKeySet();
 
-    final Set<Integer> olderRelease = ConcurrentHashMap.newKeySet();
-
     private final Vertx vertx;
     private final Path dir;
     private final long lookupBytes;
@@ -205,9 +203,6 @@ public final class OnePartition implements MetadataView {
 
         @Override
         public Future<LookupCall> ask(int node, LookupCall call, long waitMs, Predicate<ClusterImage> isObsolete) {
-            if (olderRelease.contains(node)) {
-                return Future.failedFuture(Errors.UNSUPPORTED_VERSION.exception());
-            }
             Promise<LookupCall> response = ((VertxInternal) vertx).promise();
             LookupServer server = node(node).lookups.server();
             server.context().runOnContext(there -> server.answer(call).onComplete(response));

@@ -3,7 +3,6 @@ package io.tailrace.gateway.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -54,13 +53,6 @@ final class RebalancerTest {
         assertThat(Arrays.stream(connections, 0, 3)).allMatch(it -> Math.abs(it - 2_000) <= 400);
         run(connections, 600, from -> random.nextInt(3));
         assertThat(moves).isZero();
-    }
-
-    @Test
-    void nobodyMovesWhileANodeCannotDecline() {
-        NodeLoad old = NodeLoad.of(3, JsonObject.of("connections", 900));
-        assertThat(new Rebalancer().next(900, List.of(new NodeLoad(2, NodeLoad.State.SERVING, 0), old), 0, 0))
-                .isEmpty();
     }
 
     private void run(long[] connections, int minutes, IntUnaryOperator balancer) {

@@ -60,15 +60,8 @@ final class ConnectionsTest {
             assertThat(first.getString("user")).isEqualTo("Ann");
             assertThat(first.getInteger("subscriptionCount")).isEqualTo(128);
             assertThat(first.getJsonArray("subscriptions")).hasSize(20);
-            assertThat(Connections.isResponse(found)).isTrue();
         } finally {
             vertx.close().await();
         }
-    }
-
-    @Test
-    void theCountsOfAnEarlierReleaseAreNoResponse() {
-        String counts = "{\"connections\":3,\"subscriptions\":{},\"rejectedTokens\":0,\"rejections\":[]}";
-        assertThat(Connections.isResponse(new JsonObject(counts))).isFalse();
     }
 }

@@ -3,7 +3,6 @@ package io.tailrace.gateway.presence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -156,31 +155,5 @@ final class RoomsTest {
                 .forEach(i -> it.signal(new Signals.Signal(new Room(new Uuid(5, i), null), "", data))));
 
         assertThat(one.rooms.heapBytes()).isLessThan(12 << 20);
-    }
-
-    @Test
-    void anOldNodeGetsAllMembersAndSignalsUntilItIsUpgraded() {
-        Attendance there = new Attendance();
-        cluster.legacyNodes.put(4, new PeerMembers(there, 1));
-        cluster.setFenced(4, false);
-        one.run(it -> it.signal(SIGNAL));
-        new PeerLink(
-                        this::member,
-                        () -> List.of("old"),
-                        report -> Future.succeededFuture((Boolean) one.rooms.receive(report.put("from", 4))))
-                .beat();
-        cluster.pass(1);
-        enter(one, "a", 1);
-        watch(one, Detail.MEMBERS);
-        assertThat(there.at(1)).containsExactly("a0");
-        assertThat(one.ids(ROOM)).containsExactly("old", "a0");
-        assertThat(cluster.legacySignals).containsExactly(SIGNAL);
-
-        cluster.start(4);
-        cluster.pass(Rooms.SILENCE_MS);
-        one.run(it -> it.signal(SIGNAL));
-        assertThat(one.ids(ROOM)).containsExactly("a0");
-        assertThat(cluster.legacySignals).hasSize(1);
-        assertThat(cluster.nodes.get(4).rooms.heapBytes()).isZero();
     }
 }

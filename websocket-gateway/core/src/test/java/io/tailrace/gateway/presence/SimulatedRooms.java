@@ -87,8 +87,6 @@ final class SimulatedRooms {
                 if (other != null) {
                     other.received.append(text);
                     other.run(it -> respond.accept(it.receive(new JsonObject(text))));
-                } else if (legacyNodes.containsKey(to)) {
-                    respond.accept(legacyNodes.get(to).hear(new JsonObject(text), nowMs));
                 }
             });
             return reply.future();
@@ -110,19 +108,12 @@ final class SimulatedRooms {
         }
 
         @Override
-        public void sendLegacy(int node, Signals.Signal signal) {
-            legacySignals.add(signal);
-        }
-
-        @Override
         public void deliver(Signals.Signal signal) {
             signals.add(signal);
         }
     }
 
     final Map<Integer, Node> nodes = new TreeMap<>();
-    final Map<Integer, PeerMembers> legacyNodes = new HashMap<>();
-    final List<Signals.Signal> legacySignals = new ArrayList<>();
 
     /** The pairs of sender and receiver whose messages are lost. */
     final Set<List<Integer>> cuts = new HashSet<>();
