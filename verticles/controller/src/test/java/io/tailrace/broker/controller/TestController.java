@@ -65,6 +65,21 @@ public final class TestController extends InstantController {
         fence(node, image().brokers().get(node).epoch(), fenced);
     }
 
+    /** Proposes the ISR unchanged, as a leader does before it commits without a fenced replica. That empties the ELR. */
+    public void confirmIsr(String topic) {
+        PartitionImage now = partition(topic);
+        var change = new ControllerRequest.IsrChange(
+                image().topic(topic).orElseThrow().id(),
+                0,
+                now.leaderEpoch(),
+                now.partitionEpoch(),
+                now.isr().stream()
+                        .map(it -> new ControllerRequest.IsrMember(it, -1))
+                        .toList());
+        ControllerReply unused = ask(new ControllerRequest.AlterPartition(
+                now.leader(), image().brokers().get(now.leader()).epoch(), List.of(change)));
+    }
+
     public void reassign(String topic, List<Integer> replicas) {
         ControllerReply unused = ask(new ControllerRequest.AlterReassignments(
                 List.of(new ControllerRequest.Reassignment(new TopicPartition(topic, 0), Optional.of(replicas))),

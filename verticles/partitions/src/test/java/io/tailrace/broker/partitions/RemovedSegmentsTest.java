@@ -105,6 +105,7 @@ class RemovedSegmentsTest {
     void aLeaderThatFindsAHoleLooksForASuccessorBeforeAFollowerSkipsIt() throws IOException {
         start(List.of(1, 2), 2);
         controller.fence(2, true);
+        controller.confirmIsr("t");
         partition.topic(controller.image().topic("t").orElseThrow());
         partition.markLeading();
 
@@ -134,6 +135,7 @@ class RemovedSegmentsTest {
     void aLeaderThatIsAloneInSyncDoesNotPassOnALostStart() throws IOException {
         start(List.of(1, 2), 0);
         controller.fence(2, true);
+        controller.confirmIsr("t");
         partition.topic(controller.image().topic("t").orElseThrow());
         assertThat(partition.image().isr()).containsExactly(1);
 
@@ -162,6 +164,7 @@ class RemovedSegmentsTest {
     void clientsSeeNoLostStartWhileAFollowerCatchesUp() throws IOException {
         start(List.of(1, 2), 0);
         controller.fence(2, true);
+        controller.confirmIsr("t");
         partition.topic(controller.image().topic("t").orElseThrow());
         assertThat(partition.startOffset()).isOne();
 
