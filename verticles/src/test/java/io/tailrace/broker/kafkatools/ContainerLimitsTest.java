@@ -124,7 +124,7 @@ final class ContainerLimitsTest {
     void theSizesFitTheLowestLimit(String file, String text, String flag, int memoryMib, int heapMib, int buffersMib)
             throws Exception {
         machineHas(24);
-        write("proc/cgroup", "3:memory:/ecs/task/container\n0::/");
+        write("proc/cgroup", "3:memory:/pod/container\n0::/");
         write("sys/fs/cgroup/" + file, text);
 
         assertThat(flags(Map.of("JAVA_TOOL_OPTIONS", flag)))
