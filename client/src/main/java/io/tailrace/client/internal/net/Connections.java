@@ -274,6 +274,7 @@ public final class Connections {
         if (failure instanceof AuthenticationException) {
             String refusal = "the login to " + link.key.to() + " has failed: " + failure.getMessage();
             refusedLogin = refusal;
+            ClientTrouble.mark(failure);
             if (hasLoggedIn && security.hasSuppliedPasswords()) {
                 vertx.setTimer(REFUSAL_PAUSE_MS, due -> link.ready.tryFail(new NetworkException(refusal, failure)));
                 return;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
+import static io.tailrace.client.RecordFormat.strings;
 import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
@@ -189,6 +190,11 @@ class CommandsIT {
         done("groups", "reset", "couriers", "--to", "-2", "--yes");
         assertThat(done("groups", "couriers")).anyMatch(line -> line.matches("parcels +0 +2 .*"));
         assertThat(done("groups")).element(1).asString().startsWith("couriers");
+
+        assertThat(done("groups", "skip", "couriers", "parcels:0")).anyMatch(line -> line.matches("parcels +0 +1"));
+        done("groups", "skip", "couriers", "parcels:0", "--yes");
+        done("groups", "skip", "couriers", "parcels:0", "--yes");
+        refused(1, "the partition ends at 3", "groups", "skip", "couriers", "parcels:0", "--yes");
 
         done("groups", "delete-offsets", "couriers", "parcels");
         assertThat(done("groups", "couriers")).hasSize(1);
