@@ -43,7 +43,10 @@ public final class SendQueue<K, V> {
 
             @Override
             public void subscribe(UniSubscriber<? super RecordMetadata> subscriber) {
-                Sent sent = new Sent(bridge.caller(), CallScope.of(subscriber), subscriber);
+                CallScope scope = CallScope.of(subscriber);
+                Sent sent = scope == null
+                        ? new Sent(bridge.caller(), subscriber)
+                        : new SentInCall(bridge.caller(), subscriber, scope);
                 subscriber.onSubscribe(sent);
                 Outgoing encoded;
                 try {
@@ -53,12 +56,7 @@ public final class SendQueue<K, V> {
                     return;
                 }
                 encoded.setReceipt(sent);
-                Throwable refusal = sent.scope == null ? null : sent.scope.add(sent);
-                if (refusal == null) {
-                    arrived.add(encoded);
-                } else {
-                    sent.withdraw(refusal);
-                }
+                sent.start(encoded);
             }
         });
     }
@@ -84,24 +82,23 @@ public final class SendQueue<K, V> {
         }
     }
 
-    private final class Sent implements Outgoing.Receipt, UniSubscription, CallScope.Member {
+    private class Sent implements Outgoing.Receipt, UniSubscription {
 
-        private final Context caller;
-        private final @Nullable CallScope scope;
-        private final long startNanos;
-        private volatile boolean isInDoubt;
+        final Context caller;
 
         /** Null after the report, or after cancellation. A record that may have reached a broker is still written. */
-        private volatile @Nullable UniSubscriber<? super RecordMetadata> subscriber;
+        volatile @Nullable UniSubscriber<? super RecordMetadata> subscriber;
 
         private @Nullable RecordMetadata where;
         private @Nullable Throwable cause;
 
-        Sent(Context caller, @Nullable CallScope scope, UniSubscriber<? super RecordMetadata> subscriber) {
+        Sent(Context caller, UniSubscriber<? super RecordMetadata> subscriber) {
             this.caller = caller;
-            this.scope = scope;
-            this.startNanos = scope == null ? 0 : System.nanoTime();
             this.subscriber = subscriber;
+        }
+
+        void start(Outgoing record) {
+            arrived.add(record);
         }
 
         @Override
@@ -123,21 +120,12 @@ public final class SendQueue<K, V> {
             }
         }
 
-        private void report() {
+        void report() {
             UniSubscriber<? super RecordMetadata> waiting = subscriber;
             if (waiting == null) {
                 return;
             }
             subscriber = null;
-            if (scope == null) {
-                signal(waiting);
-            } else {
-                scope.remove(this, false);
-                CallScope.run(scope, () -> signal(waiting));
-            }
-        }
-
-        private void signal(UniSubscriber<? super RecordMetadata> waiting) {
             if (cause != null) {
                 waiting.onFailure(cause);
             } else {
@@ -148,9 +136,46 @@ public final class SendQueue<K, V> {
         @Override
         public void cancel() {
             subscriber = null;
-            if (scope != null) {
-                scope.remove(this, true);
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return subscriber == null;
+        }
+    }
+
+    /** The send of a handler. It is a class of its own, so that other sends do not pay for its fields. */
+    private final class SentInCall extends Sent implements CallScope.Member {
+
+        private final CallScope scope;
+        private final long startNanos = System.nanoTime();
+        private volatile boolean isInDoubt;
+
+        SentInCall(Context caller, UniSubscriber<? super RecordMetadata> subscriber, CallScope scope) {
+            super(caller, subscriber);
+            this.scope = scope;
+        }
+
+        @Override
+        void start(Outgoing record) {
+            Throwable refusal = scope.add(this);
+            if (refusal == null) {
+                super.start(record);
+            } else {
+                withdraw(refusal);
             }
+        }
+
+        @Override
+        void report() {
+            scope.remove(this, false);
+            CallScope.run(scope, super::report);
+        }
+
+        @Override
+        public void cancel() {
+            super.cancel();
+            scope.remove(this, true);
         }
 
         @Override
@@ -164,9 +189,7 @@ public final class SendQueue<K, V> {
 
         @Override
         public void sent() {
-            if (scope != null) {
-                isInDoubt = true;
-            }
+            isInDoubt = true;
         }
 
         @Override
@@ -177,11 +200,6 @@ public final class SendQueue<K, V> {
         @Override
         public long waitNanos() {
             return System.nanoTime() - startNanos;
-        }
-
-        @Override
-        public boolean isCancelled() {
-            return subscriber == null;
         }
     }
 }

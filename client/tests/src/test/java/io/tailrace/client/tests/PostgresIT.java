@@ -2,20 +2,14 @@
 package io.tailrace.client.tests;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
-import io.tailrace.support.FreePorts;
 import io.tailrace.testing.InMemoryBroker;
 import java.io.File;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.sql.DriverManager;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
@@ -32,23 +26,12 @@ class PostgresIT {
     @TempDir
     static Path dir;
 
-    private static Process server;
-    private static String url;
+    private static Postgres server;
     private static String classPath;
 
     @BeforeAll
     static void start() throws Exception {
-        Path home = find("/usr/lib/postgresql", "", "bin/initdb");
-        Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxrwxrwx"));
-        postgres(home, "initdb", "-D", "data", "-U", "test", "-A", "trust", "--no-sync", "--no-locale")
-                .run()
-                .assertSuccess();
-        int port = FreePorts.one();
-        server = postgres(home, "postgres", "-D", "data", "-F", "-h", "127.0.0.1", "-p", "" + port, "-k", "")
-                .start(dir.resolve("server.log"));
-        url = "jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=test&sslmode=disable";
-        Eventually.await().ignoreExceptions().untilAsserted(() -> DriverManager.getConnection(url)
-                .close());
+        server = new Postgres(dir);
 
         // The tests' logging needs classes for Java 21.
         classPath = Stream.concat(
@@ -73,34 +56,10 @@ class PostgresIT {
                 .isZero();
     }
 
-    /** Returns an installation in the folder, or skips the test. */
-    private static Path find(String folder, String version, String program) {
-        Optional<Path> home = Stream.ofNullable(new File(folder).listFiles())
-                .flatMap(Stream::of)
-                .map(File::toPath)
-                .filter(path ->
-                        path.getFileName().toString().contains(version) && Files.isExecutable(path.resolve(program)))
-                .findFirst();
-        assumeTrue(home.isPresent(), "needs " + folder + "/*" + version + "*/" + program);
-        return home.get();
-    }
-
-    /** PostgreSQL refuses to run as root. */
-    private static Command postgres(Path home, String program, String... arguments) {
-        List<String> words = new ArrayList<>();
-        if (System.getProperty("user.name").equals("root")) {
-            words.addAll(List.of("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"));
-        }
-        words.add(home.resolve("bin").resolve(program).toString());
-        words.addAll(List.of(arguments));
-        return Command.of(words).in(dir);
-    }
-
     @AfterAll
-    static void stop() throws InterruptedException {
+    static void stop() throws Exception {
         if (server != null) {
-            server.destroy();
-            server.waitFor();
+            server.stop();
         }
     }
 
@@ -120,7 +79,7 @@ class PostgresIT {
                     classPath,
                     PostgresService.class.getName(),
                     broker.address(),
-                    url));
+                    server.url));
             expected.forEach(line -> words.add(line.substring(0, line.indexOf(':'))));
             assertThat(Command.of(words).timeout(Eventually.TIMEOUT).run().assertSuccess())
                     .contains(expected);
@@ -129,7 +88,9 @@ class PostgresIT {
 
     @Test
     void onJava17() throws Exception {
-        check(find("/usr/lib/jvm", "-17", "bin/java").resolve("bin/java").toString());
+        check(Postgres.find("/usr/lib/jvm", "-17", "bin/java")
+                .resolve("bin/java")
+                .toString());
     }
 
     /** Virtual threads show that the program would see a late write. */
