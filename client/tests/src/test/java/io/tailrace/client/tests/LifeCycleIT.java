@@ -393,7 +393,7 @@ class LifeCycleIT {
                     .blocking(record -> {
                         trial.client.close(TIMEOUT).subscribe().with(closed::complete);
                         await(trial.client.unjoinedGroups()); // the close has begun
-                        result.complete(await(trial.operation.get()));
+                        result.complete(await(trial.operation.get().onFailure().invoke(result::completeExceptionally)));
                     })
                     .run()
                     .subscribe()

@@ -354,50 +354,34 @@ final class OperationTable {
                 new Row(
                         "SharedRecord.accept()",
                         Kind.OF_MEMBER,
-                        t -> {
-                            var held = shared(t);
-                            return () -> held.accept().replaceWith("answered");
-                        },
+                        t -> answer(t, SharedRecord::accept),
                         RESULT,
                         "answered"),
                 new Row(
                         "SharedRecord.tryAccept()",
                         Kind.OF_MEMBER,
-                        t -> {
-                            var held = shared(t);
-                            return () -> held.tryAccept().replaceWith("answered");
-                        },
+                        t -> answer(t, SharedRecord::tryAccept),
                         RESULT,
                         "answered"),
                 new Row(
                         "SharedRecord.release()",
                         Kind.OF_MEMBER,
-                        t -> {
-                            var held = shared(t);
-                            return () -> held.release().replaceWith("answered");
-                        },
+                        t -> answer(t, SharedRecord::release),
                         RESULT,
                         "answered"),
                 new Row(
                         "SharedRecord.reject()",
                         Kind.OF_MEMBER,
-                        t -> {
-                            var held = shared(t);
-                            return () -> held.reject().replaceWith("answered");
-                        },
+                        t -> answer(t, SharedRecord::reject),
                         RESULT,
                         "answered"),
                 new Row(
                         "SharedRecord.renew()",
                         Kind.OF_MEMBER,
-                        t -> {
-                            var held = shared(t);
-                            return () -> held.renew()
-                                    .onFailure(InvalidRecordStateException.class)
-                                    .recoverWithNull()
-                                    .chain(held::accept)
-                                    .replaceWith("answered");
-                        },
+                        t -> answer(t, held -> held.renew()
+                                .onFailure(InvalidRecordStateException.class)
+                                .recoverWithNull()
+                                .chain(held::accept)),
                         RESULT,
                         "answered"));
     }
@@ -636,6 +620,16 @@ final class OperationTable {
                 .subscribe()
                 .with(tick -> {});
         return result.onTermination().invoke(feed::cancel);
+    }
+
+    /** A record takes one answer, so a repeated call waits for the first one. */
+    private static Supplier<Uni<?>> answer(Trial trial, Function<SharedRecord<String, String>, Uni<?>> how) {
+        Uni<?> answered = Uni.createFrom()
+                .item(shared(trial))
+                .chain(held -> how.apply(held).replaceWith("answered"))
+                .memoize()
+                .indefinitely();
+        return () -> answered;
     }
 
     /** Returns a locked record, and accepts all later ones. */
