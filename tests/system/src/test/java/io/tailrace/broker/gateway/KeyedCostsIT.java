@@ -54,6 +54,8 @@ final class KeyedCostsIT {
     private static final int USERS = 20_000;
     private static final int PARTITIONS = 48;
     private static final int RECORDS_PER_SECOND = 4_000;
+    private static final long MAX_CLIENT_BYTES = 5_000;
+    private static final long MAX_RESUME_BYTES = 220_000;
     private static final String VALUE = " ".repeat(500);
 
     @TempDir
@@ -84,20 +86,26 @@ final class KeyedCostsIT {
             write(topic, CLIENTS);
             long heap = LiveHeap.bytes(cluster.pid(1)).orElseThrow();
             subscribe(topic, partitions, CLIENTS, List.of(1));
+            long clientBytes = (LiveHeap.bytes(cluster.pid(1)).orElseThrow() - heap) / CLIENTS;
             print(
                     "%d partitions: %d bytes of heap for a client, and %d bytes to subscribe",
-                    partitions,
-                    (LiveHeap.bytes(cluster.pid(1)).orElseThrow() - heap) / CLIENTS,
-                    clients.getLast().frameBytes);
+                    partitions, clientBytes, clients.getLast().frameBytes);
+            assertThat(clientBytes)
+                    .as("heap for a client of %d partitions", partitions)
+                    .isLessThan(MAX_CLIENT_BYTES);
 
             forAll((client, number) -> client.close());
             write(topic, CLIENTS);
             long frames = clients.getLast().frames;
             long allocated = allocatedBytes();
             forAll((client, number) -> client.connect(ports.get(1), partitions));
+            long resumeBytes = (allocatedBytes() - allocated) / CLIENTS;
             print(
                     "%d partitions: a resume allocates %d bytes, and takes %d frames",
-                    partitions, (allocatedBytes() - allocated) / CLIENTS, clients.getLast().frames - frames);
+                    partitions, resumeBytes, clients.getLast().frames - frames);
+            assertThat(resumeBytes)
+                    .as("allocation of a resume of %d partitions", partitions)
+                    .isLessThan(MAX_RESUME_BYTES);
             assertThat(clients).allMatch(client -> client.values.size() == 1);
         }
     }
@@ -125,9 +133,10 @@ final class KeyedCostsIT {
         subscribe(topic, PARTITIONS, USERS / 100, one);
         long before = busBytes(2);
         deliver(topic);
-        print(
-                "%.1f bytes received for each delivered byte",
-                (double) (busBytes(2) - before) / clients.size() / VALUE.length());
+        double ratio = (double) (busBytes(2) - before) / clients.size() / VALUE.length();
+        print("%.1f bytes received for each delivered byte", ratio);
+        // The clients follow a hundredth of the keys, so a gateway that got all records would have a ratio of over 100.
+        assertThat(ratio).as("bytes received for each delivered byte").isBetween(1.0, 10.0);
     }
 
     private void start(int nodes) throws Exception {
