@@ -199,13 +199,13 @@ public record Read(
     /**
      * @param records the receiver of the reply must release them once, sent or not; {@link LogSlices#EMPTY} if there
      *     are none
-     * @param highWatermark or -1 with an error. A replica that does not know the end of the partition returns a higher
-     *     offset with its records, also as {@code lastStableOffset}, so that no reader stops early. A Kafka consumer
-     *     may get -1 instead
+     * @param highWatermark or -1 with an error. If the replica does not know the end of the partition, a Kafka consumer gets the
+     *     end of its log or -1, also as {@code lastStableOffset}
      * @param aborted sorted by first offset; null unless read committed, or the backup reads attached records
      * @param diverging the epoch and offset at which the reader's log diverges from the leader's; null if it does not
      * @param preferredReplica the node from which the consumer should read instead, or -1
      * @param hasAllDeletions for a follower: true if no tombstone or marker at or above its fetch offset has expired
+     * @param isEndUnknown for the node's own readers: true if more records may follow these; see {@link #end}
      */
     public record Result(
             Errors error,
@@ -216,7 +216,8 @@ public record Read(
             @Nullable List<AbortedTransaction> aborted,
             @Nullable Divergence diverging,
             int preferredReplica,
-            boolean hasAllDeletions) {
+            boolean hasAllDeletions,
+            boolean isEndUnknown) {
 
         private static final LogRead.Records NO_RECORDS = LogRead.Records.empty(-1);
 
@@ -228,7 +229,7 @@ public record Read(
                 long logStartOffset,
                 @Nullable List<AbortedTransaction> aborted,
                 @Nullable Divergence diverging) {
-            this(error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, -1, false);
+            this(error, records, highWatermark, lastStableOffset, logStartOffset, aborted, diverging, -1, false, false);
         }
 
         /** Returns a copy that sends the consumer to another node. */
@@ -242,7 +243,8 @@ public record Read(
                     aborted,
                     diverging,
                     node,
-                    hasAllDeletions);
+                    hasAllDeletions,
+                    isEndUnknown);
         }
 
         /** Returns a copy with another high watermark and last stable offset. */
@@ -256,7 +258,27 @@ public record Read(
                     aborted,
                     diverging,
                     preferredReplica,
-                    hasAllDeletions);
+                    hasAllDeletions,
+                    isEndUnknown);
+        }
+
+        /** Returns the end for a reader of committed transactions. */
+        public LogEnd end() {
+            return LogEnd.of(lastStableOffset, isEndUnknown);
+        }
+
+        public Result withUnknownEnd(boolean isUnknown) {
+            return new Result(
+                    error,
+                    records,
+                    highWatermark,
+                    lastStableOffset,
+                    logStartOffset,
+                    aborted,
+                    diverging,
+                    preferredReplica,
+                    hasAllDeletions,
+                    isUnknown);
         }
 
         public Result withAllDeletions() {
@@ -269,7 +291,8 @@ public record Read(
                     aborted,
                     diverging,
                     preferredReplica,
-                    true);
+                    true,
+                    isEndUnknown);
         }
 
         public static Result nothing(

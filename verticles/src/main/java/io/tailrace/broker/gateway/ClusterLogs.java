@@ -12,6 +12,7 @@ import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -174,17 +175,12 @@ public final class ClusterLogs implements LogShards {
         return offsets(List.of(new ListOffsets.Part(partition, ANY_EPOCH, ListOffsetsRequest.LATEST_TIMESTAMP)))
                 .map(ends -> {
                     ListOffsets.Result known = ends.getFirst();
-                    long end = known.error() == Errors.NONE
-                            ? Math.max(found.lastStableOffset(), known.offset())
-                            : found.lastStableOffset() + 1; // there may be more
-                    return new Read.Result(
-                            found.error(),
-                            found.records(),
-                            Math.max(end, found.highWatermark()),
-                            end,
-                            found.logStartOffset(),
-                            found.aborted(),
-                            null);
+                    if (known.error() != Errors.NONE) {
+                        return found.withUnknownEnd(true);
+                    }
+                    long end = Math.max(found.lastStableOffset(), known.offset());
+                    return found.withEnds(Math.max(end, found.highWatermark()), end)
+                            .withUnknownEnd(false);
                 });
     }
 
@@ -360,13 +356,14 @@ public final class ClusterLogs implements LogShards {
                         found.baseOffset()) // the batches show where to continue
                 : LogRead.Records.empty(found.baseOffset());
         return new Read.Result(
-                found.error(),
-                records,
-                found.highWatermark(),
-                found.lastStableOffset(),
-                found.logStartOffset(),
-                found.aborted(),
-                found.diverging().orElse(null));
+                        found.error(),
+                        records,
+                        LogEnd.fromWire(found.highWatermark(), found.isEndUnknown()),
+                        LogEnd.fromWire(found.lastStableOffset(), found.isEndUnknown()),
+                        found.logStartOffset(),
+                        found.aborted(),
+                        found.diverging().orElse(null))
+                .withUnknownEnd(found.isEndUnknown());
     }
 
     private Future<ListOffsets.Reply> locate(

@@ -9,6 +9,7 @@ import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
@@ -177,7 +178,7 @@ class NewLeaderTest {
         Read.Result committed = node.read(key, 0, false);
         committed.records().release();
         assertThat(committed.records().endOffset()).isOne();
-        assertThat(committed.highWatermark()).as("there may be more").isGreaterThan(1);
+        assertThat(committed.end()).isEqualTo(new LogEnd.AtLeast(1));
     }
 
     private PartitionKey electedWithAnUncommittedRecord() {

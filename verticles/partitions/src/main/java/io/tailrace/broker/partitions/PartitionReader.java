@@ -320,9 +320,7 @@ final class PartitionReader {
         }
         if (!request.isKafkaConsumer()) {
             // Without records, these readers skip to the end that they get, because compaction has left a gap.
-            return result.records().isEmpty()
-                    ? result
-                    : result.withEnds(result.highWatermark() + 1, result.lastStableOffset() + 1);
+            return result.withUnknownEnd(!result.records().isEmpty());
         }
         long end = hasAll ? partition.log().logEndOffset() : -1;
         return result.withEnds(end, awaitsTransaction ? result.lastStableOffset() : end);

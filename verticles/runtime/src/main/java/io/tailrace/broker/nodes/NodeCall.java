@@ -51,7 +51,8 @@ public sealed interface NodeCall {
             long lastStableOffset,
             long logStartOffset,
             List<Read.AbortedTransaction> aborted,
-            Optional<Read.Divergence> diverging)
+            Optional<Read.Divergence> diverging,
+            boolean isEndUnknown)
             implements NodeCall {}
 
     /**

@@ -21,6 +21,7 @@ import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.bus.ReleaseRead;
@@ -167,11 +168,12 @@ public final class NodeCallVerticle extends VerticleBase {
                 result.error(),
                 records,
                 result.records().baseOffset(),
-                result.highWatermark(),
-                result.lastStableOffset(),
+                LogEnd.toWire(result.highWatermark(), result.isEndUnknown()),
+                LogEnd.toWire(result.lastStableOffset(), result.isEndUnknown()),
                 result.logStartOffset(),
                 aborted == null ? List.of() : aborted,
-                Optional.ofNullable(result.diverging()));
+                Optional.ofNullable(result.diverging()),
+                result.isEndUnknown());
     }
 
     /** One thread checks senders and passes their requests on, so the log receives them in the order of the checks. */

@@ -4,6 +4,7 @@ package io.tailrace.gateway.log;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
@@ -427,7 +428,7 @@ final class IndexLane {
             if (!isDisputed && result.error() == Errors.NONE) {
                 checkedEpoch = NEVER;
                 emptyUntil = 0;
-                if (add(Math.max(result.logStartOffset(), index.startOffset()), batches, result.lastStableOffset())) {
+                if (add(Math.max(result.logStartOffset(), index.startOffset()), batches, result.end())) {
                     return true;
                 }
                 isBuilt = isPartition(it -> it.isr().contains(nodeId));
@@ -456,7 +457,7 @@ final class IndexLane {
             }
             checkedEpoch = epoch;
             emptyUntil = batches.hasRemaining() ? 0 : result.lastStableOffset();
-            boolean hasMore = add(result.logStartOffset(), batches, result.lastStableOffset());
+            boolean hasMore = add(result.logStartOffset(), batches, result.end());
             if (!hasMore) {
                 isBuilt = true;
             }
@@ -464,7 +465,7 @@ final class IndexLane {
         }
 
         /** Returns true if the log has more. */
-        private boolean add(long logStart, ByteBuffer batches, long logEnd) {
+        private boolean add(long logStart, ByteBuffer batches, LogEnd logEnd) {
             long from = index.endOffset();
             long before = index.heapBytes();
             try {
@@ -474,7 +475,7 @@ final class IndexLane {
                 }
                 history = history.after(from, batches).incompleteBelow(emptyUntil > from ? emptyUntil : 0);
                 index.add(batches);
-                if (index.heapBytes() < before || index.endOffset() >= logEnd) {
+                if (index.heapBytes() < before || logEnd.isReachedAt(index.endOffset())) {
                     failures.clear(partition); // it has written its buffer, or has caught up
                 }
             } finally {
@@ -484,7 +485,7 @@ final class IndexLane {
                 Collections.max(open.values(), Comparator.comparingLong(it -> it.index.heapBytes()))
                         .flush();
             }
-            return (index.isFull() || index.endOffset() > from) && index.endOffset() < logEnd;
+            return (index.isFull() || index.endOffset() > from) && !logEnd.isReachedAt(index.endOffset());
         }
 
         private void onRead(boolean hasMore) {

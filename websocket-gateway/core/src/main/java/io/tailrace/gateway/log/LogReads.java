@@ -4,6 +4,7 @@ package io.tailrace.gateway.log;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
@@ -156,12 +157,12 @@ public final class LogReads {
      */
     private Future<ReadOutcome<Buffer>> skipOtherKeys(
             PartitionKey partition, Filter filter, ReadOutcome<Buffer> outcome) {
-        if (!(outcome instanceof ReadOutcome.Found<Buffer>(Chunk<Buffer> chunk, long end))
+        if (!(outcome instanceof ReadOutcome.Found<Buffer>(Chunk<Buffer> chunk, LogEnd end))
                 || chunk.recordCount() >= FEW_MATCHES
-                || end - chunk.next().offset() < FAR_BEHIND) {
+                || end.offset() - chunk.next().offset() < FAR_BEHIND) {
             return Future.succeededFuture(outcome);
         }
-        KeyQuery query = Objects.requireNonNull(filter.keyQuery(chunk.next().offset(), end, false, 1));
+        KeyQuery query = Objects.requireNonNull(filter.keyQuery(chunk.next().offset(), end.offset(), false, 1));
         return keys.find(partition, query, INDEX_WAIT_MS).map(found -> {
             long next = found.map(hits -> hits.until() - 1).orElse(query.from());
             return next <= query.from()
@@ -259,7 +260,7 @@ public final class LogReads {
                         .topic(partition.topicId())
                         .ifPresent(topic -> recent.offer(topic, partition, decoded.read, later));
             }
-            return outcomes(group, decoded.pass, result.lastStableOffset());
+            return outcomes(group, decoded.pass, result.end());
         });
     }
 
@@ -276,7 +277,7 @@ public final class LogReads {
     }
 
     private static Map<Reader, ReadOutcome<Buffer>> outcomes(
-            Backlog.Group group, BacklogDecoder.Pass pass, long visibleEnd) {
+            Backlog.Group group, BacklogDecoder.Pass pass, LogEnd visibleEnd) {
         if (pass.next().offset() <= group.first().from().offset()
                 || pass.chunks().isEmpty()) {
             // The read has served nobody. Report it as unavailable, so that the subscribers back off instead of

@@ -125,13 +125,14 @@ final class ReadCursor {
         storedReads = keysVersion == KeyedResult.ALL_KEYS ? storedReads + 1 : 0;
         version = Math.min(version, keysVersion);
         progress = new Read.Result(
-                Errors.NONE,
-                LogRead.Records.empty(answered.offset()),
-                result.highWatermark(),
-                result.lastStableOffset(),
-                result.logStartOffset(),
-                storedReads > 0 ? result.aborted() : null,
-                null);
+                        Errors.NONE,
+                        LogRead.Records.empty(answered.offset()),
+                        result.highWatermark(),
+                        result.lastStableOffset(),
+                        result.logStartOffset(),
+                        storedReads > 0 ? result.aborted() : null,
+                        null)
+                .withUnknownEnd(result.isEndUnknown());
         position = end;
         if (batches.hasRemaining()) {
             append(batches);

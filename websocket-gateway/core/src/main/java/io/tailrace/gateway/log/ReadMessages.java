@@ -2,6 +2,7 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.gateway.session.Position;
@@ -98,7 +99,8 @@ public final class ReadMessages {
             long lastStableOffset,
             long logStartOffset,
             List<Read.AbortedTransaction> aborted,
-            Optional<Read.Divergence> diverging)
+            Optional<Read.Divergence> diverging,
+            boolean isEndUnknown)
             implements Result {
 
         static Found of(
@@ -113,11 +115,12 @@ public final class ReadMessages {
                     batches,
                     keysVersion,
                     read.records().baseOffset(),
-                    read.highWatermark(),
-                    read.lastStableOffset(),
+                    LogEnd.toWire(read.highWatermark(), read.isEndUnknown()),
+                    LogEnd.toWire(read.lastStableOffset(), read.isEndUnknown()),
                     read.logStartOffset(),
                     aborted,
-                    Optional.ofNullable(read.diverging()));
+                    Optional.ofNullable(read.diverging()),
+                    read.isEndUnknown());
         }
 
         static Found withoutRecords(long id, Read.Result read) {
@@ -137,13 +140,14 @@ public final class ReadMessages {
             LogRead.Records records = new LogRead.Records(slices, batches.remaining(), baseOffset, baseOffset);
             return new KeyedResult(
                     new Read.Result(
-                            error,
-                            records,
-                            highWatermark,
-                            lastStableOffset,
-                            logStartOffset,
-                            aborted,
-                            diverging.orElse(null)),
+                                    error,
+                                    records,
+                                    LogEnd.fromWire(highWatermark, isEndUnknown),
+                                    LogEnd.fromWire(lastStableOffset, isEndUnknown),
+                                    logStartOffset,
+                                    aborted,
+                                    diverging.orElse(null))
+                            .withUnknownEnd(isEndUnknown),
                     keysVersion);
         }
     }

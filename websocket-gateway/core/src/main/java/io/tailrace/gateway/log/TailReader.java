@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
@@ -88,8 +89,8 @@ final class TailReader {
     /** The number of failed reads since the reader was last at the end of the log. Only its event loop uses it. */
     private int failures;
 
-    /** The end of the log as of the last read, or -1 if that has failed. Only the reader's event loop uses it. */
-    private long visibleEnd = -1;
+    /** The end of the log as of the last read, or null if that has failed. Only the reader's event loop uses it. */
+    private @Nullable LogEnd visibleEnd;
 
     TailReader(TailHome home, FollowedTopic topic, PartitionKey partition, Predicate<Uuid> exists) {
         this.home = home;
@@ -172,12 +173,12 @@ final class TailReader {
         if (at == null) {
             return;
         }
-        if (failures > 0 && visibleEnd >= 0 && at.offset() >= visibleEnd) {
+        if (failures > 0 && visibleEnd != null && visibleEnd.isReachedAt(at.offset())) {
             failures = 0;
             report(PartitionState.LIVE);
         }
-        // A waiting read would not tell that the partition is back. A leader in doubt reports one offset too many.
-        boolean probes = failures > 0 && visibleEnd <= at.offset() + 1;
+        // A waiting read would not tell that the partition is back. A leader of 0.6.0 may report one offset too many.
+        boolean probes = failures > 0 && (visibleEnd == null || visibleEnd.offset() <= at.offset() + 1);
         gate = new ReadGate(1);
         reading = true;
         Read read = LogReads.read(partition, at, gate, probes ? 0 : home.later().nowMs() + WAIT_MS, READ_BYTES);
@@ -194,7 +195,7 @@ final class TailReader {
 
     /** The first failure is not reported, because it usually means only that the leader has changed. */
     private void retry() {
-        visibleEnd = -1;
+        visibleEnd = null;
         if (!exists.test(partition.topicId())) {
             end();
         } else if (failures++ == 0) {
@@ -214,7 +215,7 @@ final class TailReader {
                 && result.diverging() == null
                 && !result.records().isEmpty()
                 && place() != null) {
-            visibleEnd = result.lastStableOffset();
+            visibleEnd = result.end();
             FollowedTopic.Version version = topic.versionOf(found);
             decode(at, result).onComplete(pass -> unpacked(at, pass, version), failure -> {
                 LogReads.unavailable(partition, failure);
@@ -228,7 +229,7 @@ final class TailReader {
         } else if (error != Errors.NONE) {
             retry();
         } else {
-            visibleEnd = at.offset();
+            visibleEnd = new LogEnd.Exact(at.offset());
             home.inNextRound(this::read);
         }
     }

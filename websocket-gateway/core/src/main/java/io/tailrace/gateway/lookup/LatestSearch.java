@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.lookup;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.LogHistory;
@@ -57,7 +58,7 @@ final class LatestSearch {
     private LogHistory history = LogHistory.EMPTY;
     private long from;
     private long until;
-    private long logEnd;
+    private LogEnd logEnd = LogEnd.ZERO;
     private long heapBytes;
     private boolean usesIndex;
     private int minHits = 1;
@@ -175,7 +176,7 @@ final class LatestSearch {
                 throw Errors.OFFSET_NOT_AVAILABLE.exception();
             }
             history = history.merge(walk.history);
-            logEnd = Math.max(logEnd, walk.logEnd);
+            logEnd = logEnd.max(walk.logEnd);
             return walk.next.offset();
         });
     }

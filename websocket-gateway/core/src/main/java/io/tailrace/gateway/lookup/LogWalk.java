@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.lookup;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
@@ -50,7 +51,7 @@ final class LogWalk {
 
     Position next;
     long logStart;
-    long logEnd;
+    LogEnd logEnd = LogEnd.ZERO;
     LogHistory history = LogHistory.EMPTY;
 
     private ReadGate gate = new ReadGate(1);
@@ -113,7 +114,7 @@ final class LogWalk {
     }
 
     boolean isAtLogEnd() {
-        return next.offset() >= logEnd;
+        return logEnd.isReachedAt(next.offset());
     }
 
     Scanned scanned() {
@@ -137,19 +138,20 @@ final class LogWalk {
         if (result.error() == Errors.OFFSET_OUT_OF_RANGE && result.logStartOffset() > from) {
             logStart = result.logStartOffset();
             // This result has no last stable offset, and the walk must not take the start of the log for its end.
-            logEnd = Math.max(logEnd, wanted(logStart) < until ? wanted(logStart) + 1 : logStart);
+            logEnd = logEnd.max(
+                    wanted(logStart) < until ? new LogEnd.AtLeast(wanted(logStart)) : new LogEnd.Exact(logStart));
             return moveTo(Position.at(logStart));
         }
         (result.diverging() == null ? result.error() : Errors.OFFSET_OUT_OF_RANGE).maybeThrow();
         logStart = result.logStartOffset();
-        logEnd = result.lastStableOffset();
+        logEnd = result.end();
         logBytes += batches.remaining();
         history = history.after(from, batches);
         if (!batches.hasRemaining()) {
             isStopped = true;
-            if (from < logEnd) { // Compaction has removed the rest.
-                history = history.incompleteBelow(logEnd);
-                moveTo(Position.at(logEnd));
+            if (from < logEnd.offset()) { // Compaction has removed the rest.
+                history = history.incompleteBelow(logEnd.offset());
+                moveTo(Position.at(logEnd.offset()));
             }
             return next;
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.lookup;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.KeyLookups;
@@ -106,10 +107,34 @@ public sealed interface LookupCall {
 
     /**
      * @param records all selected records before {@code next}; see {@link SelectedRecords}
-     * @param logEnd the last stable offset
+     * @param logEnd the last stable offset as it is sent; use {@link #end}
      */
-    record Selected(ByteBuffer records, Position next, long logStart, long logEnd, LogHistory history, Scanned scanned)
-            implements LookupCall {}
+    record Selected(
+            ByteBuffer records,
+            Position next,
+            long logStart,
+            long logEnd,
+            LogHistory history,
+            Scanned scanned,
+            boolean isEndUnknown)
+            implements LookupCall {
+
+        public Selected(
+                ByteBuffer records, Position next, long logStart, LogEnd end, LogHistory history, Scanned scanned) {
+            this(
+                    records,
+                    next,
+                    logStart,
+                    LogEnd.toWire(end.offset(), end.isUnknown()),
+                    history,
+                    scanned,
+                    end.isUnknown());
+        }
+
+        public LogEnd end() {
+            return LogEnd.of(LogEnd.fromWire(logEnd, isEndUnknown), isEndUnknown);
+        }
+    }
 
     /**
      * The work behind a response.
@@ -129,8 +154,18 @@ public sealed interface LookupCall {
             implements LookupCall {}
 
     /** The result for all of the range but {@code restFrom} to {@code restUntil}, for which memory or time has run out. */
-    record Latest(PackedOffsets offsets, long restFrom, long restUntil, long logEnd, LogHistory history)
-            implements LookupCall {}
+    record Latest(
+            PackedOffsets offsets, long restFrom, long restUntil, long logEnd, LogHistory history, boolean isEndUnknown)
+            implements LookupCall {
+
+        public Latest(PackedOffsets offsets, long restFrom, long restUntil, LogEnd end, LogHistory history) {
+            this(offsets, restFrom, restUntil, LogEnd.toWire(end.offset(), end.isUnknown()), history, end.isUnknown());
+        }
+
+        public LogEnd end() {
+            return LogEnd.of(LogEnd.fromWire(logEnd, isEndUnknown), isEndUnknown);
+        }
+    }
 
     /** Tells a replica about the sender's indexes of its partitions. The response tells about the receiver's. */
     record Indexes(int node, List<KeyIndexes.Status> statuses) implements LookupCall {}

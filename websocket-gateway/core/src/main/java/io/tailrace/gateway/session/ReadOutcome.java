@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
+import io.tailrace.cluster.bus.LogEnd;
+
 /** The result of a read, or of the look-up of a start position. */
 public sealed interface ReadOutcome<B> {
 
@@ -9,7 +11,7 @@ public sealed interface ReadOutcome<B> {
      *
      * @param visibleEnd the offset after the last record that readers may see at the moment
      */
-    record Found<B>(Chunk<B> chunk, long visibleEnd) implements ReadOutcome<B> {}
+    record Found<B>(Chunk<B> chunk, LogEnd visibleEnd) implements ReadOutcome<B> {}
 
     /** The log has no records after this position yet. */
     record AtEnd<B>() implements ReadOutcome<B> {}

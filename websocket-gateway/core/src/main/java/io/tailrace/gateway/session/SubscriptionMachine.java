@@ -407,7 +407,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         }
         place.failures = 0;
         take(place, chunk);
-        if (chunk.next().offset() >= found.visibleEnd()) {
+        if (found.visibleEnd().isReachedAt(chunk.next().offset())) {
             join(place, chunk.next());
         } else {
             state(place, PartitionState.CATCHING_UP);

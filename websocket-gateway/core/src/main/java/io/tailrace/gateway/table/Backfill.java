@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.lookup.LookupCall;
@@ -40,7 +41,7 @@ final class Backfill {
     private PackedOffsets offsets = PackedOffsets.NONE;
 
     /** Compaction may have removed a key for a newer record. The batch is complete when the table has read that. */
-    private long completeAt;
+    private LogEnd completeAt = LogEnd.ZERO;
 
     /** True if the read in flight may have seen an earlier end of the log than {@link #completeAt}. */
     private boolean isReadOlder;
@@ -62,13 +63,13 @@ final class Backfill {
     }
 
     boolean awaitsRead() {
-        return partition.position().offset() < completeAt;
+        return !completeAt.isReachedAt(partition.position().offset());
     }
 
     /** Notes a read at the position. One that began later and has reached the end of the log corrects {@link #completeAt}. */
     void onRead(boolean isAtEnd) {
         if (isAtEnd && !isReadOlder) {
-            completeAt = 0;
+            completeAt = LogEnd.ZERO;
         }
         isReadOlder = false;
     }
@@ -102,7 +103,7 @@ final class Backfill {
                 return null;
             }
             loadedUpTo = loadingUpTo;
-            completeAt = 0;
+            completeAt = LogEnd.ZERO;
             Iterator<Long> selected = ranges.subMap(loadedUpTo, false, partition.selectedUpTo(), true)
                     .keySet()
                     .iterator();
@@ -123,7 +124,7 @@ final class Backfill {
         from = latest.restFrom();
         until = latest.restUntil();
         setOffsets(latest.offsets());
-        note(latest.history(), latest.logEnd(), expiryMs);
+        note(latest.history(), latest.end(), expiryMs);
     }
 
     void apply(Selected selected, long expiryMs) {
@@ -132,14 +133,14 @@ final class Backfill {
                 key -> table.ranges().covers(key, range -> range.kind() == kind && range.number <= loadingUpTo)
                         && !table.ranges().covers(key, partition::hasLoaded));
         setOffsets(offsets.from(selected.next().offset()));
-        note(selected.history(), selected.logEnd(), expiryMs);
+        note(selected.history(), selected.end(), expiryMs);
         partition.prune();
     }
 
-    private void note(LogHistory history, long logEnd, long expiryMs) {
+    private void note(LogHistory history, LogEnd logEnd, long expiryMs) {
         partition.notePast(history, startedMs <= expiryMs);
         if (history.completeFrom() > 0) {
-            completeAt = Math.max(completeAt, logEnd);
+            completeAt = completeAt.max(logEnd);
             isReadOlder = true;
         }
     }

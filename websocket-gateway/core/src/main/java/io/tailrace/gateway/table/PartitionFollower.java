@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.lookup.LookupCall.Select;
@@ -226,7 +227,7 @@ final class PartitionFollower {
             if (number != reads) {
                 return;
             }
-            long end = read.logEnd();
+            long end = read.end() instanceof LogEnd.Exact(long offset) ? offset : UNKNOWN;
             rows.append(read, lastRange, currentAsOfMs <= host.expiryMs());
             isAtEnd = rows.position().offset() >= end;
             if (sync == syncs) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
 import io.tailrace.gateway.session.Position;
@@ -43,7 +44,7 @@ final class PartitionRows {
     private int tombstones;
 
     /** Before this position, the table may lack a key that a client has, because an unread record has replaced it. */
-    private long resumableAt;
+    private LogEnd resumableAt = LogEnd.ZERO;
 
     /** Versions below this offset may have been deleted by a tombstone that the table never saw. The next audit checks them. */
     private long doubtfulBelow;
@@ -57,7 +58,7 @@ final class PartitionRows {
     /** Versions that the log has lost. They stay until {@link #missingUntil}, as unread records may replace them. */
     private final Set<Version> missing = new HashSet<>();
 
-    private long missingUntil;
+    private LogEnd missingUntil = LogEnd.ZERO;
 
     PartitionRows(int partition, Table table) {
         this.partition = partition;
@@ -116,7 +117,7 @@ final class PartitionRows {
      */
     void append(Selected read, long lastRange, boolean isLate) {
         if (read.history().completeFrom() > position.offset()) {
-            resumableAt = read.logEnd();
+            resumableAt = read.end();
             if (isLate) {
                 doubt();
             }
@@ -125,11 +126,11 @@ final class PartitionRows {
         add(read, key -> table.ranges().covers(key, any -> true));
         position = read.next();
         selectedUpTo = lastRange;
-        // A leader in doubt reports an end beyond its records, which an idle log never reaches.
-        boolean isAtEnd = position.offset() >= read.logEnd();
+        // An exact end replaces the unknown ones, which an idle log never passes.
+        boolean isAtEnd = read.end().isReachedAt(position.offset());
         if (isAtEnd) {
-            resumableAt = 0;
-            missingUntil = 0;
+            resumableAt = LogEnd.ZERO;
+            missingUntil = LogEnd.ZERO;
         }
         keys.onRead(isAtEnd);
         prefixes.onRead(isAtEnd);
@@ -217,7 +218,7 @@ final class PartitionRows {
                 missing.addAll(versions.subSet(new Version(offset), new Version(offset + 1)));
             }
         }
-        missingUntil = Math.max(missingUntil, read.logEnd());
+        missingUntil = missingUntil.max(read.end());
         removeMissing();
         auditFrom = Math.min(read.next().offset(), offsets[offsets.length - 1] + 1);
         tombstonesPerRead = Math.min(MAX_AUDITED, 4 * tombstonesPerRead);
@@ -234,11 +235,11 @@ final class PartitionRows {
 
     /** Returns true if the versions that readers get are exactly those of the log up to the position. */
     boolean isExact() {
-        return !isInDoubt() && missing.isEmpty() && position.offset() >= resumableAt && !isOverdue();
+        return !isInDoubt() && missing.isEmpty() && resumableAt.isReachedAt(position.offset()) && !isOverdue();
     }
 
     private void removeMissing() {
-        if (!missing.isEmpty() && position.offset() >= missingUntil) {
+        if (!missing.isEmpty() && missingUntil.isReachedAt(position.offset())) {
             List.copyOf(missing).forEach(this::remove);
         }
     }

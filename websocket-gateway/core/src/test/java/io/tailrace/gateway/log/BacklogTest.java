@@ -3,6 +3,7 @@ package io.tailrace.gateway.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.gateway.memory.GatewayMemory;
@@ -184,7 +185,7 @@ final class BacklogTest {
             for (Reader reader : one.group.readers()) {
                 if (reader.from().offset() < end) {
                     Chunk<Buffer> chunk = new Chunk<>(reader.from(), Position.at(end), 0, 0, Buffer.buffer());
-                    found.put(reader, new ReadOutcome.Found<>(chunk, Long.MAX_VALUE));
+                    found.put(reader, new ReadOutcome.Found<>(chunk, new LogEnd.Exact(Long.MAX_VALUE)));
                 }
             }
             one.answer.complete(found);

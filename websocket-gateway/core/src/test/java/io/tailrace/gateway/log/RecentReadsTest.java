@@ -159,7 +159,8 @@ final class RecentReadsTest {
 
         ReadOutcome.Found<Buffer> found = (ReadOutcome.Found<Buffer>) read(1, START, false);
 
-        assertThat(found.visibleEnd()).isGreaterThan(found.chunk().next().offset());
+        assertThat(found.visibleEnd().isReachedAt(found.chunk().next().offset()))
+                .isFalse();
         assertThat(read(1, found.chunk().next(), false)).isInstanceOf(ReadOutcome.Unavailable.class);
     }
 
@@ -218,7 +219,7 @@ final class RecentReadsTest {
             ReadOutcome.Found<Buffer> found = (ReadOutcome.Found<Buffer>) read(key, at, false);
             values.addAll(values(found));
             at = found.chunk().next();
-            if (at.offset() >= found.visibleEnd()) {
+            if (found.visibleEnd().isReachedAt(at.offset())) {
                 return values;
             }
         }
@@ -396,8 +397,9 @@ final class RecentReadsTest {
                     .filter(i -> abortMarkers.get(i) >= offset)
                     .mapToObj(aborted::get)
                     .toList();
-            int doubt = hasLease ? 0 : 1;
-            return new Read.Result(Errors.NONE, records, end + doubt, stable + doubt, startOffset, inRange, null);
+
+            return new Read.Result(Errors.NONE, records, end, stable, startOffset, inRange, null)
+                    .withUnknownEnd(!hasLease);
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.tailrace.gateway.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.bus.LogEnd;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -101,7 +102,7 @@ final class ReplayAndLiveTest {
                                     ? new ReadOutcome.Skipped<>()
                                     : to == from
                                             ? new ReadOutcome.AtEnd<>()
-                                            : new ReadOutcome.Found<>(chunk(from, to), logEnd)));
+                                            : new ReadOutcome.Found<>(chunk(from, to), new LogEnd.Exact(logEnd))));
         }
     }
 

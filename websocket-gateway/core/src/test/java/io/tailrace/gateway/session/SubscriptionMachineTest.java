@@ -3,6 +3,7 @@ package io.tailrace.gateway.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.gateway.session.SubscriptionEffect.Deliver;
 import io.tailrace.gateway.session.SubscriptionEffect.JoinTail;
 import io.tailrace.gateway.session.SubscriptionEffect.LeaveTail;
@@ -83,7 +84,7 @@ final class SubscriptionMachineTest {
         assertThat(machine.step(new CreditAdded<>(1, 1), 1_300)).isEmpty();
         assertThat(machine.step(new PauseOver<>(0), 1_500))
                 .containsExactly(new ReadAt<>(0, Position.at(0), new Credit.Grant(11, 1001)));
-        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk(0, 9), 9)), 1_501))
+        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk(0, 9), new LogEnd.Exact(9))), 1_501))
                 .containsExactly(new Deliver<>(0, chunk(0, 9)), new JoinTail<>(0, new Position(9, 7)));
         assertThat(machine.step(new TailArrived<>(0, chunk(9, 10)), 9_000))
                 .as("after a silence")
@@ -99,7 +100,7 @@ final class SubscriptionMachineTest {
         assertThat(machine.step(new PartitionsAdded<>(Map.of(0, EARLIEST)), NOW))
                 .as("while a read of before is under way")
                 .isEmpty();
-        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk(0, 4), 4)), NOW))
+        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk(0, 4), new LogEnd.Exact(4))), NOW))
                 .containsExactly(new Locate<>(0, EARLIEST));
         assertThat(machine.credit().records()).isEqualTo(10);
         assertThat(machine.step(new Located<>(0, Position.at(9)), NOW))
@@ -169,7 +170,7 @@ final class SubscriptionMachineTest {
         SubscriptionMachine<String> machine = reading(10, 1000);
         Chunk<String> chunk = chunk(0, 4);
 
-        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk, 4)), NOW))
+        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk, new LogEnd.Exact(4))), NOW))
                 .containsExactly(
                         new Deliver<>(0, chunk),
                         new TellState<>(0, PartitionState.LIVE),
@@ -181,7 +182,7 @@ final class SubscriptionMachineTest {
         SubscriptionMachine<String> machine = reading(10, 1000);
         Chunk<String> chunk = chunk(0, 4);
 
-        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk, 9)), NOW))
+        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk, new LogEnd.Exact(9))), NOW))
                 .containsExactly(
                         new Deliver<>(0, chunk),
                         new TellState<>(0, PartitionState.CATCHING_UP),
@@ -305,7 +306,7 @@ final class SubscriptionMachineTest {
     void aRecordLargerThanTheCreditLeavesItInDebt() {
         SubscriptionMachine<String> machine = reading(10, 100);
         Chunk<String> large = new Chunk<>(Position.at(0), new Position(1, 7), 1, 5000, "large");
-        machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(large, 9)), NOW);
+        machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(large, new LogEnd.Exact(9))), NOW);
 
         assertThat(machine.step(new CreditAdded<>(0, 4900), NOW)).isEmpty();
         assertThat(machine.step(new CreditAdded<>(0, 1), NOW))
@@ -318,7 +319,7 @@ final class SubscriptionMachineTest {
         Chunk<String> batch = new Chunk<>(Position.at(0), new Position(30, 7), 30, 90, "batch");
         assertThat(machine.step(new TailArrived<>(0, batch), NOW))
                 .containsExactly(new LeaveTail<>(0), new ReadAt<>(0, Position.at(0), new Credit.Grant(10, 1000)));
-        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(batch, 90)), NOW))
+        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(batch, new LogEnd.Exact(90))), NOW))
                 .contains(new Deliver<>(0, batch))
                 .doesNotHaveAnyElementsOfTypes(ReadAt.class);
 

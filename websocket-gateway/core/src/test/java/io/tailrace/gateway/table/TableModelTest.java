@@ -4,6 +4,7 @@ package io.tailrace.gateway.table;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.lookup.KeyHashes;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -41,6 +43,8 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the rows of clients with a model of the log, which is compacted and deleted while they read. */
 final class TableModelTest {
@@ -106,8 +110,9 @@ final class TableModelTest {
         world.settle();
     }
 
-    @Test
-    void aTableDoesNotWaitForAnEndThatALeaderInDoubtHasOverstated() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTableDoesNotWaitForAnEndThatALeaderInDoubtHasOverstated(boolean isEarlierRelease) {
         World world = new World(0);
         world.write(0, "a", null);
         world.write(0, "b", "{}");
@@ -120,7 +125,7 @@ final class TableModelTest {
                 world.load(false);
             }
             PartitionRows rows = world.partitions.getFirst();
-            world.overstatement = 1;
+            world.reportedEnd = isEarlierRelease ? end -> new LogEnd.Exact(end + 1) : LogEnd.AtLeast::new;
             for (int i = 0; i < 5; i++) {
                 world.read(0);
                 world.backfill(0, KeyRanges.Kind.PREFIX);
@@ -128,7 +133,7 @@ final class TableModelTest {
                 world.audit(0);
             }
             assertThat(rows.awaitsRead()).isTrue();
-            world.overstatement = 0;
+            world.reportedEnd = LogEnd.Exact::new;
             world.settle();
             assertThat(rows.awaitsRead()).isFalse();
             assertThat(rows.isExact()).isTrue();
@@ -165,7 +170,7 @@ final class TableModelTest {
         private List<PartitionRows> partitions;
         private long clockMs;
         private int resumes;
-        private int overstatement;
+        private LongFunction<LogEnd> reportedEnd = LogEnd.Exact::new;
 
         World(int seed) {
             this.seed = seed;
@@ -291,7 +296,7 @@ final class TableModelTest {
                     out.bytes(),
                     new Position(until, 0),
                     starts[partition],
-                    ends[partition] + overstatement,
+                    reportedEnd.apply(ends[partition]),
                     history(partition, from, until),
                     null);
         }
@@ -315,7 +320,7 @@ final class TableModelTest {
                             last.values().stream().mapToLong(it -> it).sorted().toArray()),
                     isBackwards ? call.from() : from + length,
                     isBackwards ? from : call.until(),
-                    ends[partition] + overstatement,
+                    reportedEnd.apply(ends[partition]),
                     history(partition, from, from + length));
         }
 
