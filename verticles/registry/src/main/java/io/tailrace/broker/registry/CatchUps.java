@@ -61,14 +61,15 @@ final class CatchUps {
         return round.future();
     }
 
-    /** As {@link #catchUp}, but a loaded state is good enough while the leader is unreachable. */
-    Future<Void> refresh() {
+    /** As {@link #catchUp}, but a loaded state is good enough while the leader is unreachable. The result is then false. */
+    Future<Boolean> refresh() {
         boolean isCutOff = outage != null
                 && outage.leaderEpoch() == deps.leaderEpoch()
                 && System.nanoTime() - outage.sinceNs() < OUTAGE_NS;
-        Future<Void> tried =
-                catchUp().recover(failure -> tail.isLoaded() ? Future.succeededFuture() : Future.failedFuture(failure));
-        return isCutOff && tail.isLoaded() ? Future.succeededFuture() : tried;
+        Future<Boolean> tried = catchUp()
+                .map(true)
+                .recover(failure -> tail.isLoaded() ? Future.succeededFuture(false) : Future.failedFuture(failure));
+        return isCutOff && tail.isLoaded() ? Future.succeededFuture(false) : tried;
     }
 
     private void runNext() {

@@ -39,6 +39,8 @@ import org.jspecify.annotations.Nullable;
 public final class NodeRegistry implements SchemaRegistry {
 
     private static final RegistryState NO_SCHEMAS = new RegistryState();
+    private static final int NOT_FOUND = 404;
+    private static final int CONFLICT = 409;
 
     private final RegistryDependencies deps;
     private final boolean isEnabled;
@@ -92,10 +94,27 @@ public final class NodeRegistry implements SchemaRegistry {
                     .map(RegistryDecision::response);
         }
         return onHost(host::refresh)
-                .compose(fresh -> decide.get())
+                .compose(isCurrent -> isCurrent ? decide.get() : decideInDoubt(request, decide))
                 .compose(decision -> decision.writes()
                         ? onHost(() -> host.write(request)).onSuccess(response -> rights.audit(decision, response))
                         : Future.succeededFuture(decision.response()));
+    }
+
+    /** An old state still serves the schemas that it has. Only the newest can deny one, or confirm a change that writes nothing. */
+    private Future<RegistryDecision> decideInDoubt(RegistryRequest request, Supplier<Future<RegistryDecision>> decide) {
+        Supplier<Future<RegistryDecision>> fromNewest =
+                () -> onHost(host::catchUp).compose(current -> decide.get());
+        if (request.method().equals("PUT") || request.method().equals("DELETE")) {
+            return fromNewest.get();
+        }
+        return decide.get()
+                .recover(failure -> failure instanceof RegistryException it && restsOnState(it.error())
+                        ? fromNewest.get()
+                        : Future.failedFuture(failure));
+    }
+
+    private static boolean restsOnState(RegistryError error) {
+        return error != RegistryError.NO_SUCH_ROUTE && (error.status() == NOT_FOUND || error.status() == CONFLICT);
     }
 
     /** Runs on the registry's context, and completes on the caller's. */

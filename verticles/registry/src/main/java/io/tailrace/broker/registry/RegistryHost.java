@@ -66,9 +66,12 @@ final class RegistryHost {
                                                 "This node has lost contact with the controller, and may lack new schemas; retry in a moment")));
     }
 
-    /** Like {@link #catchUp}, but succeeds with the loaded state while the leader is unreachable. */
-    Future<Void> refresh() {
-        return current().map(it -> it.catchUps().refresh()).orElseGet(Future::succeededFuture);
+    /** Like {@link #catchUp}, but succeeds with the loaded state while the leader is unreachable. The result is then false. */
+    Future<Boolean> refresh() {
+        Standing standing = deps.metadata().standing();
+        return current()
+                .map(it -> it.catchUps().refresh())
+                .orElseGet(() -> Future.succeededFuture(standing.isCurrent()));
     }
 
     /**
