@@ -30,6 +30,7 @@ final class DelayProxy implements AutoCloseable {
 
     private final Duration roundTrip;
     private final List<ServerSocket> servers = new ArrayList<>();
+    private volatile boolean isCut;
 
     DelayProxy(Duration roundTrip) {
         this.roundTrip = roundTrip;
@@ -49,6 +50,11 @@ final class DelayProxy implements AutoCloseable {
                 // The test has ended.
             }
         });
+    }
+
+    /** Drops all further bytes, and closes no connection. */
+    void cut() {
+        isCut = true;
     }
 
     private void join(Socket near, int port) {
@@ -83,7 +89,9 @@ final class DelayProxy implements AutoCloseable {
                 to) {
             for (Chunk chunk = inFlight.take(); chunk.bytes().length > 0; chunk = inFlight.take()) {
                 TimeUnit.NANOSECONDS.sleep(chunk.dueNanos() - System.nanoTime());
-                to.getOutputStream().write(chunk.bytes());
+                if (!isCut) {
+                    to.getOutputStream().write(chunk.bytes());
+                }
             }
         } catch (IOException | InterruptedException ended) {
             reader.interrupt();

@@ -24,6 +24,9 @@ import java.util.stream.IntStream;
  */
 final class BusBridge {
 
+    /** The name of a count. */
+    static final String TO_WITNESSES = "messages to witnesses";
+
     /** The real bus has this TCP user timeout. */
     private static final long STALL_TIMEOUT_MS = 3_000;
 
@@ -69,6 +72,9 @@ final class BusBridge {
     }
 
     private void forward(int nodeId, Message<Object> message) {
+        if (message.address().equals(Addresses.witness(nodeId))) {
+            cluster.count(TO_WITNESSES);
+        }
         if ((cluster.cutBuses.contains(nodeId) || cluster.cutBuses.contains(process.host()))
                 && !message.address().equals(Addresses.ping(nodeId))) {
             return;

@@ -4,8 +4,10 @@ package io.tailrace.broker.simulation;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -40,7 +42,7 @@ final class JointFailure {
                 .toList();
         return moveAllTo(replicas.stream().map(Host::id).toList())
                 .compose(moved -> cluster.plan.scenario().kind() == Scenario.Kind.LOST_MAJORITY
-                        ? loseAllBut(replicas)
+                        ? beginHandover().compose(begun -> loseAllBut(replicas))
                         : lose(replicas))
                 .onSuccess(served -> cluster.hosts().forEach(Host::start));
     }
@@ -64,6 +66,27 @@ final class JointFailure {
                 .compose(moved -> cluster.scheduler.sleep(POLL_INTERVAL_MS));
     }
 
+    /** Completes as soon as a leader knows of its handover, so that the controller cannot end it. */
+    private Future<Void> beginHandover() {
+        TopicPartition partition = Plan.partitions(Plan.EVENTS).getFirst();
+        PartitionImage before = cluster.imageOf(partition);
+        Promise<Void> begun = Promise.promise();
+        cluster.host(before.leader()).orElseThrow().node().core().metadata().onChange(image -> {
+            if (image.partition(partition.topic(), partition.partition())
+                    .orElseThrow()
+                    .handingOver()) {
+                cluster.scheduler.afterNanos(0, begun::tryComplete);
+            }
+        });
+        operator.reassign(
+                partition,
+                before.replicas().stream()
+                        .sorted(Comparator.comparing(node -> node == before.leader()))
+                        .toList());
+        cluster.scheduler.afterMs(POLL_INTERVAL_MS, operator::electPreferredLeaders);
+        return begun.future();
+    }
+
     private Future<Void> loseAllBut(List<Host> replicas) {
         cluster.scheduler.log("FAULT: the majority is lost");
         cluster.hosts().stream().filter(it -> !replicas.contains(it)).forEach(Host::losePower);
@@ -75,7 +98,10 @@ final class JointFailure {
                 .compose(lost -> stallDisks(replicas))
                 .compose(stalled ->
                         cluster.scheduler.sleep(cluster.plan.scenario().durationMs()))
-                .compose(lasted -> untilAllSucceed());
+                .compose(lasted -> untilAllSucceed())
+                .onSuccess(served -> cluster.oracle.require(
+                        cluster.imageOf(Plan.partitions(Plan.EVENTS).getFirst()).handingOver(),
+                        () -> "the handover has ended without a controller"));
     }
 
     /** A stored append must wait for the disks, because its retry would be stored again. */

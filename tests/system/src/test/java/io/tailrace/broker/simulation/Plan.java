@@ -164,7 +164,8 @@ record Plan(
             case CLOCK_STEPS, UNSEEN_CLOCK_STEPS ->
                 plain.with(CLOCK_STEP).with(new Pace(2, 300, 60, 100_000_000, 500_000));
             case HANGING_STORE -> plain.with(Feature.TIERING).with(new Sizes(100_000, 3, Sizes.PLAIN.localRetention));
-            case LOST_MAJORITY -> plain.withNodes(5, random);
+            case LOST_MAJORITY ->
+                plain.withNodes(5, random).with(Feature.DURABLE_STREAMS).with(Feature.SHARE_GROUPS);
             case LOST_REPLICAS, EMPTY_LEADER, COMPACTED_EPOCH_START, HIDDEN_EPOCH_START ->
                 new Plan(
                         scenario,

@@ -60,7 +60,7 @@ final class ReplacedLeader {
     Future<?> run() {
         return createTransactionLog()
                 .compose(created -> leadAll())
-                .compose(leads -> untilAllSucceed())
+                .compose(leads -> serveWithoutWitnesses())
                 .compose(served -> initProducer())
                 .compose(begun -> inOrder(
                         old,
@@ -115,6 +115,14 @@ final class ReplacedLeader {
         return cluster.partitions().stream()
                 .filter(it -> cluster.imageOf(it).leader() == old.id())
                 .count();
+    }
+
+    private Future<Void> serveWithoutWitnesses() {
+        long before = cluster.countOf(BusBridge.TO_WITNESSES);
+        return untilAllSucceed()
+                .onSuccess(served -> cluster.oracle.require(
+                        cluster.countOf(BusBridge.TO_WITNESSES) == before,
+                        () -> "NEEDLESS_CONFIRMATION: a node with a lease has asked a witness"));
     }
 
     private Future<Void> replace() {
