@@ -4,6 +4,7 @@ package io.tailrace.client.messaging;
 import io.tailrace.client.Delivery;
 import io.tailrace.client.OpenTransaction;
 import io.tailrace.client.internal.produce.SendTimeoutException;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -41,8 +42,8 @@ final class Receipt {
     }
 
     CompletionStage<Void> nack(Throwable cause) {
-        if (SendTimeoutException.isRetriableSend(cause)) {
-            aborted(true); // an outage of the brokers is not the record's fault
+        if (SendTimeoutException.isRetriableSend(cause) || ClientTrouble.hasCaused(cause)) {
+            aborted(true); // an outage or a refused login is not the record's fault
         }
         return ignoresNack ? CompletableFuture.completedFuture(null) : strategy.apply(deliveries, cause);
     }

@@ -3,11 +3,11 @@ package io.tailrace.client.internal.consume;
 
 import io.tailrace.client.RecordFailedException;
 import io.tailrace.client.internal.produce.DeadLetters;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import org.apache.kafka.common.TopicPartition;
 
 /** Builds the errors with which a failed record ends a processing or a channel. */
 public final class RecordFailures {
-    private static final int MAX_CAUSES = 32;
 
     /** Bounds the growth of an exception that an application keeps in a constant. */
     private static final int MAX_SUPPRESSED = 16;
@@ -53,10 +53,7 @@ public final class RecordFailures {
      * Describes a failure together with its root cause, which is often the exception that a failure rule has matched.
      */
     public static String describe(Throwable failure) {
-        Throwable root = failure;
-        for (int i = 0; i < MAX_CAUSES && root.getCause() != null; i++) {
-            root = root.getCause();
-        }
+        Throwable root = ClientTrouble.causes(failure).reduce(failure, (outer, inner) -> inner);
         String text = DeadLetters.shorten(failure.toString());
         return root.equals(failure) ? text : text + ", caused by " + DeadLetters.shorten(root.toString());
     }

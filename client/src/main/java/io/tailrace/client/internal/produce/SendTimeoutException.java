@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.internal.produce;
 
-import java.util.Objects;
-import java.util.stream.Stream;
+import io.tailrace.client.internal.runtime.ClientTrouble;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SendTimeoutException extends TimeoutException {
     private static final long serialVersionUID = 1L;
-    private static final int MAX_CAUSES = 32;
 
     public SendTimeoutException(String message, @Nullable Throwable cause) {
         super(message, cause);
@@ -21,8 +19,7 @@ public final class SendTimeoutException extends TimeoutException {
 
     /** Returns true if the failure, or one of its causes, is a failed send that may succeed when it is repeated. */
     public static boolean isRetriableSend(Throwable failure) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
+        return ClientTrouble.causes(failure)
                 .anyMatch(
                         cause -> cause instanceof SendTimeoutException || cause instanceof OutOfOrderSequenceException);
     }

@@ -195,6 +195,17 @@ class ConnectorTest extends InMemoryFixture {
     }
 
     @Test
+    void theTroubleOfAClientSkipsNoRecord() {
+        write("a");
+        TailraceClient closed = TailraceClient.create(vertx, ClientOptions.of(address()));
+        await(closed.close());
+        consume(incoming("failure-strategy=ignore"), message -> collect(message)
+                .call(() -> (payloads.size() == 1 ? closed : client).admin().topics()));
+        awaitCommitted(1);
+        assertThat(payloads).containsExactly("a", "a");
+    }
+
+    @Test
     void aNackedBatchBecomesDeadLetters() {
         write("a", "b", "c");
         consume(incoming("batch=true", "failure-strategy=dead-letter-queue"), batch -> Uni.createFrom()
