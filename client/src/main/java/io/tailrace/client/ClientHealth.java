@@ -17,9 +17,25 @@ import org.apache.kafka.common.TopicPartition;
  * @param isReachable true if at least one broker responds
  * @param failedGroups the groups with a processing or stream that has ended with a failure. A group is listed until this
  *     client starts it again with the same topics
+ * @param isLagKnown false while a stream has yet to get its partitions or positions, or a leader does not respond
  */
 public record ClientHealth(
-        Optional<String> trouble, List<Reading> reading, boolean isReachable, Set<String> failedGroups) {
+        Optional<String> trouble,
+        List<Reading> reading,
+        boolean isReachable,
+        Set<String> failedGroups,
+        boolean isLagKnown) {
+
+    /** Creates a health in which all streams have their positions. */
+    public ClientHealth(
+            Optional<String> trouble, List<Reading> reading, boolean isReachable, Set<String> failedGroups) {
+        this(
+                trouble,
+                reading,
+                isReachable,
+                failedGroups,
+                isReachable && reading.stream().allMatch(one -> one.lag() >= 0));
+    }
 
     /** Creates a health without failed groups, in which any trouble means that the brokers are unreachable. */
     public ClientHealth(Optional<String> trouble, List<Reading> reading) {
@@ -44,7 +60,7 @@ public record ClientHealth(
         return trouble.isEmpty();
     }
 
-    /** Returns the total lag of all partitions whose lag is known. */
+    /** Returns the total lag of all partitions whose lag is known. Unless {@link #isLagKnown}, the real lag may be higher. */
     public long lag() {
         return reading.stream()
                 .mapToLong(partition -> Math.max(0, partition.lag()))

@@ -3,7 +3,6 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.OnFailure.Step;
-import io.tailrace.client.internal.consume.AckLedger;
 import io.tailrace.client.internal.consume.RecordDecoder;
 import io.tailrace.client.internal.produce.DeadLetters;
 import io.tailrace.client.internal.produce.Outgoing;
@@ -88,13 +87,9 @@ record RecordWork<K, V>(
     /**
      * Applies the action that follows the retries, outside of a transaction: writes a dead letter, or skips the record.
      *
+     * @param isLost returns true once the record belongs to another member
      * @param onEnd receives the failure that ends the processing, or null if the record may be acknowledged
      */
-    void giveUp(Step step, RawRecord record, AckLedger ledger, Throwable failure, Consumer<@Nullable Throwable> onEnd) {
-        giveUp(step, record, ledger::isLost, failure, onEnd);
-    }
-
-    /** @param isLost returns true once the record belongs to another member */
     void giveUp(
             Step step,
             RawRecord record,

@@ -53,7 +53,7 @@ public final class TailraceActuatorAutoConfiguration {
         details.put("failedGroups", new TreeSet<>(health.failedGroups()));
         details.put("partitions", health.reading().size());
         // The sum would count a partition whose leader has not responded as one without lag.
-        details.put("lag", health.reading().stream().anyMatch(it -> it.lag() < 0) ? "unknown" : health.lag());
+        details.put("lag", health.isLagKnown() ? health.lag() : "unknown");
         return details;
     }
 

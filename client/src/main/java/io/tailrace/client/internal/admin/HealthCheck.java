@@ -58,6 +58,7 @@ public final class HealthCheck {
     /** Runs the check, once. The result never fails; it contains any failure. */
     public Future<ClientHealth> run() {
         List<Reading> reading = lifecycle.reading();
+        boolean isStarting = lifecycle.isAnyStarting();
         Map<TopicPartition, Future<Long>> ends = new HashMap<>();
         reading.forEach(one -> ends.computeIfAbsent(one.partition(), this::endOffset));
         List<Future<?>> checks = new ArrayList<>(ends.values());
@@ -78,6 +79,7 @@ public final class HealthCheck {
                 .transform(done -> Future.succeededFuture(health(
                         checks.stream().anyMatch(Future::succeeded) ? null : reached.cause(),
                         stalls.result(),
+                        isStarting,
                         Stream.concat(
                                         reading.stream()
                                                 .filter(one -> one.position() >= 0)
@@ -137,7 +139,8 @@ public final class HealthCheck {
         return problems.computeIfAbsent(problem, first -> new TreeSet<>());
     }
 
-    private ClientHealth health(@Nullable Throwable unreachable, List<String> stalls, List<Reading> reading) {
+    private ClientHealth health(
+            @Nullable Throwable unreachable, List<String> stalls, boolean isStarting, List<Reading> reading) {
         List<String> troubles = new ArrayList<>();
         if (unreachable == null) {
             problems.forEach((problem, affected) -> troubles.add(problem + names(affected)));
@@ -160,7 +163,8 @@ public final class HealthCheck {
                 failures.stream()
                         .map(Lifecycle.Failure::group)
                         .filter(Objects::nonNull)
-                        .collect(Collectors.toUnmodifiableSet()));
+                        .collect(Collectors.toUnmodifiableSet()),
+                !isStarting && reading.stream().allMatch(one -> one.lag() >= 0));
     }
 
     private static String names(Set<String> affected) {

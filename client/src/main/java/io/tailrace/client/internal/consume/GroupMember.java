@@ -92,6 +92,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     private Map<TopicPartition, Uuid> target = Map.of();
     private long beginNs;
     private boolean wasMember;
+    private boolean wasAssigned;
     private boolean hasWarnedOfOther;
     private boolean hasWarnedOfDelay;
     private boolean isReconciling;
@@ -302,6 +303,11 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
     }
 
     @Override
+    public boolean isStarting() {
+        return !wasAssigned || unjoinedGroup() != null || !owned.keySet().containsAll(target.keySet());
+    }
+
+    @Override
     public void joined() {
         wasMember = true;
     }
@@ -347,6 +353,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     @Override
     public void assign(Map<TopicPartition, Uuid> wanted) {
+        wasAssigned = true;
         target = wanted;
         reconcile();
     }

@@ -266,6 +266,11 @@ public final class Reader implements Lifecycle.Part, Steerable {
     }
 
     @Override
+    public boolean isStarting() {
+        return !begun.future().isComplete();
+    }
+
+    @Override
     public List<Reading> reading() {
         return cursors.values().stream()
                 .map(cursor -> new Reading(Optional.empty(), cursor.partition, cursor.offset, -1, Duration.ZERO))

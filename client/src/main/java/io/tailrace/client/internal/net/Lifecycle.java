@@ -59,6 +59,11 @@ public final class Lifecycle {
             return Future.succeededFuture(List.of());
         }
 
+        /** Returns true while {@link #reading} lacks partitions that this stream is about to read. */
+        default boolean isStarting() {
+            return unjoinedGroup() != null;
+        }
+
         /** Returns the group that this part is trying to join, or null. */
         default @Nullable String unjoinedGroup() {
             return null;
@@ -318,6 +323,10 @@ public final class Lifecycle {
                         .map(part -> Future.succeededFuture(part).compose(end))
                         .toList())
                 .mapEmpty();
+    }
+
+    public boolean isAnyStarting() {
+        return streams.stream().anyMatch(Part::isStarting);
     }
 
     public Set<String> unjoinedGroups() {

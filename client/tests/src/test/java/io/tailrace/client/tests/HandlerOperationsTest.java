@@ -227,6 +227,17 @@ class HandlerOperationsTest extends InMemoryFixture {
     }
 
     @Test
+    void theLagIsUnknownUntilAMemberHasItsPositions() {
+        write("a", "b");
+        run(consumer.process(group, orders, order -> Uni.createFrom().nothing()));
+        await(() -> {
+            var health = await(client.health());
+            assertThat(health.lag() == 2).isEqualTo(health.isLagKnown());
+            return health.isLagKnown();
+        });
+    }
+
+    @Test
     void aCallbackGetsTheKeyOfAnUnreadableValue() {
         write("bad");
         run(client.consumer(strings(), new LongDeserializer())
