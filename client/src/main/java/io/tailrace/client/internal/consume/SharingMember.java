@@ -385,7 +385,11 @@ public final class SharingMember implements Lifecycle.Part {
         if (type != SharingSession.RENEW) {
             untrack(record);
         }
-        SharingSession session = record.session;
+        // The subscriber of a stream may acknowledge a record that it has meanwhile received again.
+        SharingSession session = (terms.isProcessing() || type == SharingSession.RELEASE
+                        ? record
+                        : open.getOrDefault(record.id, record))
+                .session;
         if (left != null) {
             stored.fail(new InvalidRecordStateException("the stream has ended; the record is delivered again"));
         } else if (session == null) {

@@ -158,7 +158,12 @@ public final class SharingSession {
 
     void acknowledge(LockedRecord.Id id, byte type, Promise<Boolean> stored) {
 
-        Acknowledgement replaced = unsent.put(id, new Acknowledgement(id, type, stored));
+        Acknowledgement replaced = unsent.get(id);
+        if (replaced != null && replaced.type() != RENEW) {
+            stored.complete(false); // another delivery of the record has decided
+            return;
+        }
+        unsent.put(id, new Acknowledgement(id, type, stored));
         if (replaced != null) {
             stored.future().onComplete(done -> replaced.stored().handle(done));
         }

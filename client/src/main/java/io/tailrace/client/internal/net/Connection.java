@@ -80,6 +80,9 @@ public final class Connection {
     /** The lifetime of the SASL session, or 0 if it does not expire. */
     private long loginMs;
 
+    private long nextLoginMs = Long.MAX_VALUE;
+    private Future<Connection> latestLogin = Future.succeededFuture(this);
+
     private boolean isRetired;
 
     /** True once the broker has responded to a request beyond the handshake. */
@@ -137,20 +140,38 @@ public final class Connection {
                     response.apiKeys().forEach(api -> connection.versions.put(api.apiKey(), api));
                     return connection;
                 })
-                .compose(negotiated -> security.login()
-                        .map(fixed -> security.current(fixed, internals, vertx.getOrCreateContext())
-                                .compose(login -> new SaslLogin(
-                                                vertx,
-                                                connection,
-                                                login,
-                                                () -> security.token(internals, vertx.getOrCreateContext()))
-                                        .run()))
-                        .orElseGet(() -> Future.succeededFuture(0L)))
-                .map(lifetimeMs -> {
-                    connection.loginMs = lifetimeMs;
-                    return connection;
-                })
+                .compose(negotiated -> connection.logIn(security))
                 .onFailure(refused -> connection.close());
+    }
+
+    private Future<Connection> logIn(ConnectionSecurity security) {
+        long startMs = SteadyClock.nowMs();
+        return security.login()
+                .map(fixed -> security.current(fixed, internals, vertx.getOrCreateContext())
+                        .compose(login -> new SaslLogin(
+                                        vertx, this, login, () -> security.token(internals, vertx.getOrCreateContext()))
+                                .run()))
+                .orElseGet(() -> Future.succeededFuture(0L))
+                .map(lifetimeMs -> {
+                    loginMs = lifetimeMs;
+                    nextLoginMs = lifetimeMs > 0 ? startMs + lifetimeMs / 2 : Long.MAX_VALUE;
+                    return this;
+                });
+    }
+
+    /**
+     * Logs in again (KIP-368) if half of the login's time is over. Call it before each request on a connection that must
+     * outlive its login. A refusal closes the connection, so that the login of the next one reports it.
+     */
+    Future<Connection> withFreshLogin(ConnectionSecurity security) {
+        if (SteadyClock.nowMs() >= nextLoginMs && inFlight.isEmpty()) {
+            nextLoginMs = Long.MAX_VALUE;
+            latestLogin = logIn(security).recover(refused -> {
+                end("the new login has failed: " + refused.getMessage());
+                return Future.failedFuture(disconnected());
+            });
+        }
+        return latestLogin;
     }
 
     /**

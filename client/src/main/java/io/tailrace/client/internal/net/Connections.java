@@ -48,7 +48,7 @@ public final class Connections {
 
         /**
          * @param hasLocks true if the broker releases record locks when the connection closes, so that it must stay
-         *     open while idle
+         *     open while idle, and beyond its login
          */
         public Use(String name, boolean hasLocks) {
             this.name = name;
@@ -216,7 +216,7 @@ public final class Connections {
         Key key = new Key(address, use);
         Future<Connection> known = open.get(key);
         if (known != null) {
-            return known;
+            return use.hasLocks ? known.compose(connection -> connection.withFreshLogin(security)) : known;
         }
         KafkaException misconfigured = contact.verdict(SteadyClock.nowMs());
         if (misconfigured != null) {
@@ -245,7 +245,7 @@ public final class Connections {
                     if (!use.hasLocks) {
                         closeIdle(key, connecting, connection);
                     }
-                    if (connection.loginMs() > 0) {
+                    if (connection.loginMs() > 0 && !use.hasLocks) {
                         replaceBefore(connection.loginMs(), key, connecting, connection);
                     }
                 })

@@ -14,6 +14,7 @@ import io.tailrace.client.LiveTable;
 import io.tailrace.client.Producer;
 import io.tailrace.client.RecordFormat;
 import io.tailrace.client.Start;
+import io.tailrace.client.TableChange;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.support.TestOptions;
 import io.vertx.core.Vertx;
@@ -25,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.awaitility.Awaitility;
@@ -188,5 +190,23 @@ final class JavaTableIT {
             assertThat(get(client.health()).trouble().orElseThrow()).contains("table large has stopped");
         }
         eventually(() -> assertThat(get(client.health()).trouble()).isEmpty());
+    }
+
+    @Test
+    void manyTombstonesCauseAReloadThatChangesNoRow() {
+        put("sessions", "kept", "1");
+        AtomicInteger reads = new AtomicInteger();
+        LiveTable<String, Integer> table = client.<String, Integer>consumer(
+                        strings(), (topic, bytes) -> reads.incrementAndGet())
+                .table("sessions");
+        var changes = table.changes().map(TableChange::key).collect().asList().subscribeAsCompletionStage();
+        get(table.ready());
+        get(producer.sendAll(
+                Multi.createFrom().range(0, 10_001).map(key -> new ProducerRecord<>("sessions", "k" + key, null))));
+        eventually(() -> assertThat(table.get("kept")).isEqualTo(2));
+        get(table.catchUp());
+        table.close();
+        assertThat(changes.join()).containsExactly("kept");
+        assertThat(reads).hasValue(2);
     }
 }

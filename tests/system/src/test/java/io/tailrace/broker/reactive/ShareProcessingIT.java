@@ -8,15 +8,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.share.ShareClients;
 import io.tailrace.client.ClientMeters;
 import io.tailrace.client.ClientOptions;
+import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.Consumer;
 import io.tailrace.client.OnFailure;
 import io.tailrace.client.Processing;
 import io.tailrace.client.RecordFormat;
 import io.tailrace.client.ShareGroup;
+import io.tailrace.client.SharedRecord;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
@@ -63,7 +66,7 @@ class ShareProcessingIT {
 
     @BeforeAll
     static void start() throws Exception {
-        node = ShareClients.start(dir);
+        node = ShareClients.start(dir, "group.share.min.record.lock.duration.ms", "1000");
         vertx = Vertx.vertx();
     }
 
@@ -271,5 +274,76 @@ class ShareProcessingIT {
         assertThatThrownBy(() -> get(consumer.process(group.withDeliveryLimit(99), this::hold)
                         .run()))
                 .hasMessageContaining("share.delivery.count.limit");
+    }
+
+    @Test
+    void aLockOutlivesTheLoginOfItsConnection(@TempDir Path own) throws Exception {
+        try (BrokerFixture secured = BrokerFixture.start(
+                own,
+                "listeners",
+                "SASL_PLAINTEXT://127.0.0.1:0",
+                "sasl.enabled.mechanisms",
+                "PLAIN",
+                "listener.name.sasl_plaintext.plain.sasl.jaas.config",
+                "org.apache.kafka.common.security.plain.PlainLoginModule required user_ada=secret;",
+                "share.coordinator.state.topic.num.partitions",
+                "1",
+                "connections.max.reauth.ms",
+                "3000")) {
+            get(client.close());
+            client = TailraceClient.create(
+                    vertx,
+                    ClientOptions.of(secured.address("SASL_PLAINTEXT"))
+                            .withSecurity(
+                                    ClientSecurity.none().with(new ClientSecurity.Login("PLAIN", "ada", "secret"))));
+            send("a");
+            var jobs = client.consumer(strings(), strings())
+                    .share(ShareGroup.of(name, name))
+                    .subscribe()
+                    .withSubscriber(AssertSubscriber.create(1))
+                    .awaitItems(1, TIMEOUT);
+            Thread.sleep(3_100);
+            assertThat(get(jobs.getItems().getFirst().tryAccept())).isTrue();
+            get(client.close());
+        }
+    }
+
+    @Test
+    void aLostLockFailsNoOtherAcknowledgement() {
+        send("a");
+        List<SharedRecord<String, String>> taken = new CopyOnWriteArrayList<>();
+        var slow = consumer.share(group.withLockDuration(Duration.ofSeconds(1)))
+                .invoke(job -> taken.add(job))
+                .subscribe()
+                .withSubscriber(AssertSubscriber.create(1));
+        until(() -> taken.size() == 1);
+        // This member restores the long locks, and gets the record when its short one has expired.
+        var other = consumer.share(group)
+                .subscribe()
+                .withSubscriber(AssertSubscriber.create(1))
+                .awaitItems(1, TIMEOUT);
+        send("b", "c", "d");
+        slow.request(3);
+        until(() -> taken.size() == 4);
+        assertThat(get(Uni.join()
+                        .all(taken.stream().map(SharedRecord::tryAccept).toList())
+                        .andFailFast()))
+                .containsExactly(false, true, true, true);
+        assertThat(get(other.getItems().getFirst().tryAccept())).isTrue();
+    }
+
+    @Test
+    void aLostLockCancelsWorkThatIsOrderedByKey() {
+        send("a1", "a2");
+        run(consumer.process(
+                        group,
+                        job -> calls.isEmpty()
+                                ? hold(job).onCancellation().invoke(() -> calls.add("cancelled"))
+                                : Uni.createFrom().item(calls.add(job.value())))
+                .byKey());
+        until(() -> calls.size() == 1);
+        node.restart();
+        until(() -> lag() == 0);
+        assertThat(calls).containsExactly("a1/1", "cancelled", "a1", "a2");
     }
 }
