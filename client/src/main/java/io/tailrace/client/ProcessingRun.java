@@ -422,7 +422,7 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
             proceed(job);
         } else if (step instanceof OnFailure.Redeliver) {
             records.failures()
-                    .report(first.ledger().isLastDelivery() ? new OnFailure.Skip() : step, first.record, failure);
+                    .report(first.ledger().isLastDelivery() ? givenUp(first.ledger()) : step, first.record, failure);
             first.ledger().giveUp();
             remove(job, batch);
         } else if (step instanceof OnFailure.Recover recover) {
@@ -439,6 +439,13 @@ final class ProcessingRun<K, V> implements PortionReader.Receiver {
                 }
             });
         }
+    }
+
+    /** Returns the step that describes what a share group does after a record's last delivery. */
+    private static Step givenUp(Claim claim) {
+        return claim.deadLetterTopic().isEmpty()
+                ? new OnFailure.Skip()
+                : new OnFailure.DeadLetter(claim.deadLetterTopic());
     }
 
     private void stop(Job job, Throwable failure) {

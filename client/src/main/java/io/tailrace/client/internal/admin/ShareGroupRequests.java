@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /** Sends the admin requests for one share group. It runs only on the client's context. */
 public final class ShareGroupRequests implements SharingMember.Group {
-    public static final String DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
+
     public static final String OFFSET_RESET = "share.auto.offset.reset";
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.ShareGroup");

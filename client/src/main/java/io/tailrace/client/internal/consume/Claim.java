@@ -38,4 +38,9 @@ public interface Claim {
     default boolean isLastDelivery() {
         return false;
     }
+
+    /** Returns the topic to which the brokers copy a record after its last delivery, or an empty string. */
+    default String deadLetterTopic() {
+        return "";
+    }
 }

@@ -57,6 +57,11 @@ public final class LockedRecord implements Claim {
     }
 
     @Override
+    public String deadLetterTopic() {
+        return member.deadLetterTopic();
+    }
+
+    @Override
     public boolean isLastDelivery() {
         return deliveries >= member.deliveryLimit();
     }

@@ -46,6 +46,8 @@ import org.slf4j.LoggerFactory;
 public final class SharingMember implements Lifecycle.Part {
     /** The admin requests that a member needs for its group. */
     public interface Group {
+        String DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
+
         /** Applies the application's settings. Returns all effective ones, or none if the client may not read them. */
         Future<Map<String, String>> configure();
 
@@ -115,6 +117,7 @@ public final class SharingMember implements Lifecycle.Part {
 
     private boolean isScheduled;
     private volatile int deliveryLimit = Integer.MAX_VALUE;
+    private volatile String deadLetterTopic = "";
     private volatile boolean mayStart = true;
 
     /** @param skips receives the failure of a corrupt batch, and returns true to skip it */
@@ -149,6 +152,10 @@ public final class SharingMember implements Lifecycle.Part {
         return context;
     }
 
+    String deadLetterTopic() {
+        return deadLetterTopic;
+    }
+
     int deliveryLimit() {
         return deliveryLimit;
     }
@@ -171,6 +178,7 @@ public final class SharingMember implements Lifecycle.Part {
                         () -> isEnding() ? Future.succeededFuture(Map.<String, String>of()) : group.configure())
                 .onSuccess(configs -> {
                     isByKey = "key".equals(configs.get("share.order"));
+                    deadLetterTopic = configs.getOrDefault(Group.DEAD_LETTER_TOPIC, "");
                     String limit = configs.get("share.delivery.count.limit");
                     deliveryLimit = limit == null ? Integer.MAX_VALUE : Integer.parseInt(limit.trim());
                     heartbeat.schedule(1);
@@ -405,9 +413,9 @@ public final class SharingMember implements Lifecycle.Part {
     }
 
     private void warnIfLast(LockedRecord record) {
-        if (record.isLastDelivery()) {
+        if (record.isLastDelivery() && deadLetterTopic.isEmpty()) {
             log.warn(
-                    "group {} gives up offset {} of {} after {} deliveries; it is dropped unless the group has a dead letter topic",
+                    "group {} gives up offset {} of {} after {} deliveries; it is dropped, because the group has no dead letter topic",
                     group(),
                     record.id.offset(),
                     record.id.partition().topicPartition(),

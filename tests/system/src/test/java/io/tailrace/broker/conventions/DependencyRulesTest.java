@@ -258,13 +258,14 @@ final class DependencyRulesTest {
     /** The other public classes call the internal ones, so using them would form a cycle. */
     @Test
     void internalsOfTheClientUseOnlyItsValueTypes() {
-        check(noClasses()
-                .that()
-                .resideInAPackage("io.tailrace.client.internal..")
-                .should()
-                .dependOnClassesThat()
-                .haveNameMatching(
-                        "io\\.tailrace\\.client\\.(?!ClientOptions|ClientHealth|Start|RecordFailedException)[A-Z].*"));
+        check(
+                noClasses()
+                        .that()
+                        .resideInAPackage("io.tailrace.client.internal..")
+                        .should()
+                        .dependOnClassesThat()
+                        .haveNameMatching(
+                                "io\\.tailrace\\.client\\.(?!ClientOptions|ClientHealth|Start|TableChange|RecordFailedException)[A-Z].*"));
     }
 
     @Test

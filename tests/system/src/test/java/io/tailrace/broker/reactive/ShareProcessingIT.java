@@ -206,6 +206,8 @@ class ShareProcessingIT {
 
     @Test
     void onlyTheBadRecordOfABatchGoesToTheGroupsDeadLetters() {
+        SimpleMeterRegistry meters = new SimpleMeterRegistry();
+        new ClientMeters(client).bindTo(meters);
         send("bad", "x", "y");
         get(client.admin().configure(group.withDeliveryLimit(2).withDeadLetters("dlq." + name)));
         assertThat(get(client.admin().groupSettings(name))).containsEntry("share.delivery.count.limit", "2");
@@ -221,6 +223,8 @@ class ShareProcessingIT {
                         .collect()
                         .asList()))
                 .containsExactly("bad");
+        assertThat(meters.get("tailrace.client.dead.letters").counter().count()).isEqualTo(1);
+        assertThat(meters.find("tailrace.client.skipped").counter()).isNull();
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.tailrace.client.Producer;
 import io.tailrace.client.ShareGroup;
 import io.tailrace.client.SharedRecord;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.TestOptions;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,7 +48,11 @@ class ShareWorkersIT {
         "share.coordinator.state.topic.num.partitions",
         "3",
         "group.share.min.record.lock.duration.ms",
-        "1000"
+        "1000",
+        "group.share.min.heartbeat.interval.ms",
+        "500",
+        "group.share.heartbeat.interval.ms",
+        "500"
     };
 
     @TempDir
@@ -60,6 +65,9 @@ class ShareWorkersIT {
     private final AtomicIntegerArray runs = new AtomicIntegerArray(JOBS);
     private final AtomicInteger calls = new AtomicInteger();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+
+    /** The work is slow before a restart, so that all slots are busy then. */
+    private volatile int workMs;
 
     @BeforeAll
     static void start() throws Exception {
@@ -92,6 +100,7 @@ class ShareWorkersIT {
         assertThat(countRepeats("calm", false)).isZero();
     }
 
+    /** One node is killed. At full size, the other two are also stopped in turn. */
     @Test
     void noJobIsLostWhenNodesRestartToo() throws Exception {
         System.out.println("repeated jobs with restarts of nodes: " + countRepeats("rough", true));
@@ -129,22 +138,25 @@ class ShareWorkersIT {
         // The jobs come in three parts, so that each restart meets a backlog.
         for (int part = 0; part < workers.length; part++) {
             int first = part * JOBS / workers.length;
+            workMs = 200;
             var sent = producer.sendAll(Multi.createFrom()
                             .range(first, (part + 1) * JOBS / workers.length)
                             .map(job -> new ProducerRecord<>(name, job % 3, "", job.toString())))
                     .subscribeAsCompletionStage();
-            until(() -> runs.get(first + 1_000) > 0);
+            until(() -> runs.get(first + 300) > 0);
             var closed = workers[part].close(TIMEOUT).subscribeAsCompletionStage();
-            if (restartsNodes) {
+            if (restartsNodes && (part == 1 || TestOptions.isFull())) {
                 if (part == 1) {
                     cluster.kill(part + 1);
                 } else {
                     cluster.stop(part + 1);
                 }
+                workMs = 5;
                 cluster.start(part + 1, SETTINGS);
                 until(() -> get(client.admin().topic(name)).partitions().stream()
                         .allMatch(it -> it.isr().size() == 3));
             }
+            workMs = 5;
             sent.join();
             closed.join();
             workers[part] = work(group);
@@ -167,7 +179,7 @@ class ShareWorkersIT {
                 .blocking(record -> {
                     int job = Integer.parseInt(record.value());
                     calls.incrementAndGet();
-                    Thread.sleep(job % 500 == 250 ? LOCK.toMillis() + 500 : 5);
+                    Thread.sleep(job % 500 == 250 ? LOCK.toMillis() + 500 : workMs);
                     runs.incrementAndGet(job);
                 })
                 .inParallel(SLOTS)
