@@ -471,6 +471,11 @@ public final class SharingMember implements Lifecycle.Part {
         return heartbeat.hasJoined() ? null : group();
     }
 
+    @Override
+    public boolean isStarting() {
+        return !heartbeat.hasJoined() || assigned.isEmpty();
+    }
+
     /** The positions are -1, because only the brokers know them. */
     @Override
     public List<Reading> reading() {

@@ -368,6 +368,11 @@ public final class TableFeed<K, V> implements Lifecycle.Part {
     // Health and closing
 
     @Override
+    public boolean isStarting() {
+        return load == null;
+    }
+
+    @Override
     public List<Reading> reading() {
         return load == null ? List.of() : load.reading();
     }
