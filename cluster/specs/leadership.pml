@@ -2,7 +2,7 @@
  *
  * Who may respond as the leader of one partition, while nodes learn of elections at any later time.
  *
- * Classes: Leadership Handovers LeaseGrants LeaseHolder LeaderReplica Witnesses Confirmations
+ * Classes: Authority Standing Leadership Handovers LeaseGrants LeaseHolder LeaderReplica Witnesses Confirmations
  *
  * isCurrent: no response comes from an epoch older than one that had begun to serve when the request arrived.
  * losesNothing: a handover loses no record that was acknowledged with acks=1.

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows the runbook for a leader that loses its log while its only follower is down. All settings are the defaults. */
+/**
+ * Follows the runbook for a leader that loses its log while its only follower is down. A node that stops does not wait,
+ * because others would copy its partitions meanwhile.
+ */
 @Tag("cluster")
 @Timeout(600)
 final class LostLogIT {
@@ -35,7 +38,7 @@ final class LostLogIT {
 
     @Test
     void aPartitionWaitsForItsLastCopyWhichIsSetAsideIfTheOperatorGivesUp() throws Exception {
-        try (ClusterProcesses nodes = ClusterProcesses.serving(dir, 3);
+        try (ClusterProcesses nodes = ClusterProcesses.serving(dir, 3, "controlled.shutdown.wait.ms", "0");
                 Admin admin = nodes.admin(1)) {
             cluster = nodes;
             cluster.eventually(() -> {
@@ -56,14 +59,14 @@ final class LostLogIT {
             for (String topic : topics) {
                 Files.move(cluster.data(2).resolve(topic + "-0"), dir.resolve(topic));
             }
-            cluster.start(2);
+            cluster.start(2, "controlled.shutdown.wait.ms", "0");
             cluster.eventually(() -> assertThat(status())
                     .contains("log-lost", "nodes [3]: abandoned-0, kept-0", "topics elect TOPIC --unclean"));
 
             assertThat(type("", "topics", "elect", "abandoned", "--unclean").lines())
                     .anyMatch(it -> it.contains("elected"));
             cluster.clients().produce(1, it -> new ProducerRecord<>("abandoned", "new"));
-            cluster.start(3);
+            cluster.start(3, "controlled.shutdown.wait.ms", "0");
             cluster.eventually(() ->
                     assertThat(status()).contains("set aside for abandoned-0").doesNotContain("log-lost"));
             assertThat(values("kept")).containsExactly("old 0", "old 1");

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Scans the batch headers in the result of a read. It copies and decompresses records only if their keys are needed. It
+ * Scans the batch headers in the result of a read. It copies records only for their keys, or to check a skipped batch. It
  * reads files, so it runs on a worker thread.
  */
 final class BatchFinder {
@@ -62,23 +62,26 @@ final class BatchFinder {
         return finder.found;
     }
 
-    /** Returns true unless the batches cover each offset from {@code from} to their end exactly once. */
+    /** Returns true unless there are batches, and they cover each offset from {@code from} to their end exactly once. */
     static boolean hasGap(List<Placed> batches, long from) {
         for (int i = 1; i < batches.size(); i++) {
             if (batches.get(i).batch().first() != batches.get(i - 1).batch().last() + 1) {
                 return true;
             }
         }
-        return !batches.isEmpty() && batches.getFirst().batch().first() > from;
+        return batches.isEmpty() || batches.getFirst().batch().first() > from;
     }
 
-    /** Adds the batches of one slice. Returns false if it has reached {@code lastOffset}, which ends the scan. */
+    /** Adds the batches of one slice. Returns false if it has reached {@code lastOffset} or damage, which ends the scan. */
     private boolean scan(LogSlice slice, int position, long lastOffset) {
         int at = 0;
         while (slice.sizeBytes() - at >= BatchLayout.HEADER_BYTES) {
             view.at(header(slice, at), 0);
             int size = view.sizeInBytes();
             boolean readable = isReadable();
+            if (!readable && !isIntact(SlicedBatches.bytes(slice, at, size))) {
+                return false; // the group would skip it for good, and damage may be what makes it look unreadable
+            }
             RecordKeys keys = readable && view.lastOffset() >= keysFrom
                     ? SlicedBatches.keys(SlicedBatches.bytes(slice, at, size))
                     : RecordKeys.NONE;
@@ -92,6 +95,11 @@ final class BatchFinder {
             at += size;
         }
         return true;
+    }
+
+    private static boolean isIntact(ByteBuffer bytes) {
+        RecordBatchView batch = new RecordBatchView().at(bytes, 0);
+        return batch.computeCrc() == batch.crc();
     }
 
     private ByteBuffer header(LogSlice slice, int at) {

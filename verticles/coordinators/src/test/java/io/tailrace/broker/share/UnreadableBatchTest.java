@@ -48,6 +48,18 @@ final class UnreadableBatchTest {
         assertThat(letters.offsetsIn(read(batch()))).isEmpty();
     }
 
+    @Test
+    void aBatchThatDamageHasTurnedIntoAMarkerIsReadAgainWithACheck() {
+        ByteBuffer batch = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1]))
+                .buffer();
+        assertThat(BatchFinder.hasGap(BatchFinder.find(read(batch), 0, Long.MAX_VALUE), 0))
+                .isFalse();
+
+        batch.putShort(BatchLayout.ATTRIBUTES, (short) 0x20);
+        assertThat(BatchFinder.hasGap(BatchFinder.find(read(batch), 0, Long.MAX_VALUE), 0))
+                .isTrue();
+    }
+
     private static ByteBuffer batch() {
         SimpleRecord record = new SimpleRecord(new byte[] {1}, new byte[] {2});
         return MemoryRecords.withRecords(Compression.snappy().build(), record, record, record)

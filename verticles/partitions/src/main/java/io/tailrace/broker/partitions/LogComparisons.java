@@ -399,22 +399,18 @@ final class LogComparisons {
         lead.accept(election.partition, election.machine.replicas());
     }
 
-    /**
-     * Returns two changes, of which the controller accepts one. The first hands the partition over. A controller of 0.3.0
-     * rejects it, and accepts the second, which only adds the successor to the ISR.
-     */
-    private Stream<IsrChange> isrChanges(Election election) {
+    /** Returns the change that hands the partition over, by naming only the successor. */
+    private static IsrChange isrChange(Election election) {
         CrashElection.Proposal proposal = Objects.requireNonNull(election.machine.proposal());
         ReplicaSet replicas = proposal.replicas();
         IsrMember successor = member(proposal.successor(), replicas);
-        return Stream.of(List.of(successor), List.of(member(nodeId, replicas), successor))
-                .map(isr -> new IsrChange(
-                        election.partition.key().topicId(),
-                        election.partition.key().partition(),
-                        replicas.leaderEpoch(),
-                        replicas.partitionEpoch(),
-                        isr,
-                        List.of()));
+        return new IsrChange(
+                election.partition.key().topicId(),
+                election.partition.key().partition(),
+                replicas.leaderEpoch(),
+                replicas.partitionEpoch(),
+                List.of(successor),
+                List.of());
     }
 
     private static IsrMember member(int node, ReplicaSet replicas) {
@@ -430,10 +426,8 @@ final class LogComparisons {
         List<Election> proposers = new ArrayList<>();
         for (Election election : round) {
             if (isCurrent(election) && election.machine.proposal() != null) {
-                isrChanges(election).forEach(change -> {
-                    changes.add(change);
-                    proposers.add(election);
-                });
+                changes.add(isrChange(election));
+                proposers.add(election);
             }
         }
         if (changes.isEmpty()) {
