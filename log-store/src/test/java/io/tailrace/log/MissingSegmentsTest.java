@@ -41,7 +41,14 @@ class MissingSegmentsTest {
         assertThat(log.cleanedTo(claimed.claim(), task.result().cleanedTo())).isTrue();
         LogRead.Records first = (LogRead.Records) log.read(0, 1_000, 10, true);
         first.release();
-        assertThat(first.baseOffset()).as("the first batch is gone").isPositive();
+        LogRead.Records second = (LogRead.Records) log.read(2, 1_000, 10, true);
+        second.release();
+        assertThat(first.baseOffset())
+                .as("the header that begins the epoch stays")
+                .isZero();
+        assertThat(second.baseOffset())
+                .as("the first batch of the next segment is gone")
+                .isEqualTo(3);
         assertThat(holesBelow(10)).isEmpty();
 
         restartWithout("00000000000000000002.log");
