@@ -14,6 +14,7 @@ public final class LongestFirst implements ClassOrderer {
     private static final List<String> LONGEST = List.of(
             "SimulationTest",
             "PlantedMistakesTest",
+            "HangingStoreTest",
             "ConsolePagesIT",
             "TutorialIT",
             "ConsoleRecordsIT",
