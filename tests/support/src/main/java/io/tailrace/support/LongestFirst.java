@@ -20,7 +20,6 @@ public final class LongestFirst implements ClassOrderer {
             "ConsoleRecordsIT",
             "GuidesIT",
             "RunbooksIT",
-            "SharedAddressIT",
             "StreamsConformanceIT",
             "ClusterSlipsIT",
             "SlipsIT",

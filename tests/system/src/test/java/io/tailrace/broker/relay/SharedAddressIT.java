@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.broker.net.KafkaListener;
 import io.tailrace.broker.net.RawClient;
@@ -80,6 +81,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three nodes in this process, on 127.0.0.11 to 127.0.0.13. Every client of a shared address connects to node 1. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 @Timeout(300)
+@RunsAlone
 final class SharedAddressIT {
 
     private static final String ENTRY = "127.0.0.11";
