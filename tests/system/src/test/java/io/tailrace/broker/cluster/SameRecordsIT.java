@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -141,6 +142,7 @@ final class SameRecordsIT {
         });
 
         try (LogLines log = new LogLines("io.tailrace.broker.partitions.HostedPartitions")) {
+            expectRepair("misled");
             eventually(() -> assertThat(verify("misled", "--repair")).startsWith("0: "));
 
             assertThat(log.messages()).anyMatch(it -> it.startsWith("misled-0: deleting the log: it is corrupt"));
@@ -170,6 +172,7 @@ final class SameRecordsIT {
                         .lines())
                 .anyMatch(it -> it.matches(".*min.insync.replicas\\W+3.*")));
         try (LogLines log = new LogLines("io.tailrace.broker.partitions.HostedPartitions")) {
+            expectRepair("differs");
             assertThat(verify("differs", "--repair")).startsWith("0: ").contains("is copied again");
 
             assertThat(log.messages())
@@ -309,6 +312,11 @@ final class SameRecordsIT {
         }
     }
 
+    /** A repair marks the replicas that differ as corrupt. */
+    private static void expectRepair(String topic) {
+        Stream.of(NODES).filter(Objects::nonNull).forEach(node -> node.expectError(topic + "-0: the log is corrupt"));
+    }
+
     private static void awaitInSync(String topic) {
         eventually(() -> assertThat(ClusterProcesses.describe(admin, topic).partitions())
                 .allMatch(it -> it.isr().size() == 3));
@@ -323,8 +331,9 @@ final class SameRecordsIT {
 
     private static void stop(int id) {
         if (NODES[id - 1] != null) {
-            NODES[id - 1].close();
+            BrokerFixture node = NODES[id - 1];
             NODES[id - 1] = null;
+            node.close();
         }
     }
 

@@ -10,6 +10,8 @@ import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.Causes;
+import io.tailrace.broker.Harm;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.support.Http;
 import java.net.http.HttpResponse;
@@ -143,6 +145,7 @@ final class StoredStreamsIT {
     }
 
     @Test
+    @Causes(Harm.DAMAGED_REMOTE_OBJECT)
     void aStreamInAnUnreachableStoreIsUnavailableAndNotMissing() throws Exception {
         Path data = dir.resolve("node");
         try (BrokerFixture node = BrokerFixture.startToRestart(
