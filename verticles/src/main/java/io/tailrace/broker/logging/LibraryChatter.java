@@ -39,6 +39,12 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
      */
     private static final String MEMBER_OPERATIONS = "com.hazelcast.internal.cluster.impl.operations.";
 
+    /** Hazelcast's partitions hold none of our data. Their migrations fail whenever a member leaves during one. */
+    private static final String MEMBER_PARTITIONS = "com.hazelcast.internal.partition.";
+
+    private static final Pattern MEMBER_IS_GONE = Pattern.compile(
+            "com\\.hazelcast\\..*(InstanceNotActive|MemberLeft|NotMember|WrongTarget|OperationTimeout)Exception");
+
     private static final Pattern PEER_IS_GONE = Pattern.compile("Connection reset|Connection timed out|Broken pipe");
     private static final Pattern POOL_HAS_STOPPED =
             Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
@@ -73,7 +79,11 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
             // Hazelcast only gives hints. If it cannot start or join, it logs an error, and MemberKeeper a warning.
             return event.getLevel().equals(Level.WARN)
                     || logger.startsWith(MEMBER_OPERATIONS)
-                    || hasCause(event, LibraryChatter::isLateTask);
+                    || logger.startsWith(MEMBER_PARTITIONS)
+                    || hasCause(
+                            event,
+                            it -> isLateTask(it)
+                                    || MEMBER_IS_GONE.matcher(it.getClassName()).matches());
         }
         if (logger.startsWith("org.apache.ratis.")) {
             return event.getThrowableProxy() == null

@@ -13,6 +13,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.joran.spi.JoranException;
+import com.hazelcast.core.HazelcastInstanceNotActiveException;
 import io.tailrace.broker.config.BrokerConfig;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -116,6 +117,17 @@ final class NodeLogTest {
         assertThat(new JsonObject(lines().getLast()).getString("stack_trace"))
                 .startsWith("java.io.IOException: outer")
                 .contains("Caused by: java.io.IOException: inner");
+    }
+
+    @Test
+    void aMemberThatLeavesHazelcastCausesNoError() {
+        open("text");
+        context.getLogger("com.hazelcast.internal.partition.InternalPartitionService")
+                .error("Failed to fetch partition table");
+        context.getLogger("com.hazelcast.spi.impl.proxyservice.impl.operations.PostJoinProxyOperation")
+                .error("Cannot create proxy", new HazelcastInstanceNotActiveException());
+
+        assertThat(lines()).isEmpty();
     }
 
     private void logChatter() {
