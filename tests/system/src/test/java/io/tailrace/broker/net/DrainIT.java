@@ -6,6 +6,7 @@ import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeProcess;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.Eventually;
 import java.io.EOFException;
 import java.io.IOException;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node that gets SIGTERM while clients work. */
 @Tag("cluster")
+@RunsAlone
 final class DrainIT {
 
     private static final int PIPELINED = 5;
