@@ -13,9 +13,13 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
@@ -27,7 +31,7 @@ public class InstantController implements ControllerClient, MetadataView {
     private final Deque<ControllerEvent> events = new ArrayDeque<>();
     private final List<Consumer<ClusterImage>> listeners = new CopyOnWriteArrayList<>();
     private volatile ClusterImage image = ClusterImage.empty("");
-    private ControllerReply lastReply;
+    private final Map<Long, Promise<ControllerReply>> pending = new HashMap<>();
     private long index;
     private long requests;
 
@@ -37,9 +41,16 @@ public class InstantController implements ControllerClient, MetadataView {
         run(new ControllerEvent.LeadershipChanged(1, config.nodeId()));
     }
 
-    public final synchronized ControllerReply ask(ControllerRequest request) {
-        run(new ControllerEvent.Submitted(++requests, request, new TopicIds.Seed(requests * 31, requests * 17)));
-        return lastReply;
+    /** Returns the reply at once. An election that waits for a handover needs {@link #submit}. */
+    public final ControllerReply ask(ControllerRequest request) {
+        return Objects.requireNonNull(decide(request).result(), "the controller has deferred its reply");
+    }
+
+    private synchronized Future<ControllerReply> decide(ControllerRequest request) {
+        Promise<ControllerReply> reply = Promise.promise();
+        pending.put(++requests, reply);
+        run(new ControllerEvent.Submitted(requests, request, new TopicIds.Seed(requests * 31, requests * 17)));
+        return reply.future();
     }
 
     private void run(ControllerEvent event) {
@@ -49,7 +60,8 @@ public class InstantController implements ControllerClient, MetadataView {
                 switch (effect) {
                     case ControllerEffect.Append it ->
                         events.add(new ControllerEvent.Committed(new LogPosition(1, index++), it.entry()));
-                    case ControllerEffect.Reply it -> lastReply = it.reply();
+                    case ControllerEffect.Reply it ->
+                        pending.remove(it.requestId()).complete(it.reply());
                     case ControllerEffect.Publish it -> {
                         image = it.image();
                         listeners.forEach(listener -> listener.accept(image));
@@ -73,7 +85,7 @@ public class InstantController implements ControllerClient, MetadataView {
 
     @Override
     public final Future<ControllerReply> submit(ControllerRequest request, long timeoutMs) {
-        return Future.succeededFuture(ask(request));
+        return decide(request);
     }
 
     @Override

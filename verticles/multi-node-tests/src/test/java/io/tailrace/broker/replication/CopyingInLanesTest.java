@@ -15,7 +15,6 @@ import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ConfigTarget;
-import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.support.FreePorts;
@@ -148,7 +147,7 @@ class CopyingInLanesTest {
             nodes.remove(1).close();
             startNode(1, shards);
             until(() -> {
-                ControllerReply unused = controller.ask(new ControllerRequest.ElectLeaders(false, Optional.empty()));
+                var unused = controller.submit(new ControllerRequest.ElectLeaders(false, Optional.empty()), 0);
                 return keys.stream()
                         .map(key -> key.in(controller.image()).orElseThrow())
                         .allMatch(it -> it.leader() == 1 && it.isr().size() == 2);
