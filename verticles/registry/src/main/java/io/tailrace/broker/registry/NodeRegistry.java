@@ -18,6 +18,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -100,17 +101,21 @@ public final class NodeRegistry implements SchemaRegistry {
                         : Future.succeededFuture(decision.response()));
     }
 
-    /** An old state still serves the schemas that it has. Only the newest can deny one, or confirm a change that writes nothing. */
+    /** An old state still serves the schemas that it has. Only the newest can deny or approve one, or confirm a change that writes nothing. */
     private Future<RegistryDecision> decideInDoubt(RegistryRequest request, Supplier<Future<RegistryDecision>> decide) {
         Supplier<Future<RegistryDecision>> fromNewest =
                 () -> onHost(host::catchUp).compose(current -> decide.get());
-        if (request.method().equals("PUT") || request.method().equals("DELETE")) {
+        if (request.method().equals("PUT") || request.method().equals("DELETE") || isCompatibilityCheck(request)) {
             return fromNewest.get();
         }
         return decide.get()
                 .recover(failure -> failure instanceof RegistryException it && restsOnState(it.error())
                         ? fromNewest.get()
                         : Future.failedFuture(failure));
+    }
+
+    private static boolean isCompatibilityCheck(RegistryRequest request) {
+        return Collections.indexOfSubList(request.path(), List.of("compatibility", "subjects")) >= 0;
     }
 
     private static boolean restsOnState(RegistryError error) {

@@ -5,6 +5,8 @@ import io.tailrace.gateway.kafka.AdminException;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.protocol.HeapBudgetException;
+import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.eventbus.ReplyFailure;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
@@ -77,6 +79,8 @@ public final class Refusals {
                     ctx.response(),
                     refused.httpStatus(),
                     Answers.error(refused.code(), refused.retriable(), String.valueOf(refused.getMessage())));
+        } else if (failure instanceof ReplyException it && it.failureType() != ReplyFailure.RECIPIENT_FAILURE) {
+            respond(ctx, ErrorCode.UNAVAILABLE, "another node has not responded; try again, or ask that node");
         } else if (failure instanceof HeapBudgetException) {
             ctx.response().putHeader("retry-after", "1");
             respond(ctx, ErrorCode.UNAVAILABLE, "other requests take the memory for responses; try again in a moment");

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
@@ -36,6 +37,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -125,13 +127,17 @@ public final class LogSearch {
     /**
      * The ranges to search.
      *
-     * @param unread partitions for which no leader reported the offsets
+     * @param unread partitions for which no leader reported the current offsets
      */
     public record Extent(List<Range> ranges, Set<Integer> unread) {}
 
     /** Returns the current offset ranges of some partitions. */
     public Future<Extent> all(TopicImage topic, List<Integer> partitions) {
-        return logs.describe().map(nodes -> {
+        // A description passes no gate, so only these look-ups tell whether its ends are current.
+        Future<List<ListOffsets.Result>> ends = logs.offsets(partitions.stream()
+                .map(it -> new ListOffsets.Part(PartitionKey.of(topic, it), -1, ListOffsetsRequest.LATEST_TIMESTAMP))
+                .toList());
+        return logs.describe().compose(nodes -> ends.map(nodes)).map(nodes -> {
             Map<PartitionKey, DescribePartitions.Partition> known = new HashMap<>();
             nodes.forEach(
                     (node, shards) -> shards.forEach(shard -> shard.partitions().forEach(partition -> {
@@ -141,12 +147,21 @@ public final class LogSearch {
                     })));
             List<Range> ranges = new ArrayList<>();
             Set<Integer> unread = new TreeSet<>();
-            for (int partition : partitions) {
+            for (int i = 0; i < partitions.size(); i++) {
+                int partition = partitions.get(i);
+                ListOffsets.Result end = ends.result().get(i);
+                if (end.error() != Errors.NONE) {
+                    unread.add(partition);
+                }
                 DescribePartitions.Partition found = known.get(PartitionKey.of(topic, partition));
                 if (found != null) {
-                    ranges.add(new Range(partition, found.logStartOffset(), found.highWatermark(), Range.UNKNOWN));
+                    ranges.add(new Range(
+                            partition,
+                            found.logStartOffset(),
+                            Math.max(found.highWatermark(), end.offset()),
+                            Range.UNKNOWN));
                 } else if (!nodes.containsKey(topic.partitions().get(partition).leader())) {
-                    // Report the partition as unread only if its leader is unreachable. If the leader has responded
+                    // Report the partition as unread if its leader is unreachable. If the leader has responded
                     // without listing it, the partition is simply empty.
                     unread.add(partition);
                 }
