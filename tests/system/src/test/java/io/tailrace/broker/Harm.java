@@ -17,7 +17,12 @@ public enum Harm {
             "needs another replica's copy",
             ": the log is corrupt.",
             "are neither in the remote store nor in the leader's log"),
-    FULL_DISK("No space left on device", "until the disk has space"),
+    FULL_DISK(
+            "No space left on device",
+            "has no free inodes",
+            "write failed, no space left",
+            "the disk has no space",
+            "until the disk has space"),
     DAMAGED_REMOTE_OBJECT("cannot be read from the remote store", "the backup continues after a gap"),
     DAMAGED_BACKUP("the backup is damaged", "backup problem: objects were damaged or missing"),
     REMOTE_STORE_AHEAD("that the metadata does not list", "the remote store is ahead of the cluster's metadata");

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.Harm;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.access.Certificates;
@@ -294,7 +295,7 @@ final class OverloadIT {
     @Test
     void onlyWritesThatNeedAnInodeWaitForOne() throws Exception {
         assumeTrue(hasOwnVolume, "needs user namespaces");
-        cluster.expectError(1, "No space left on device", "write failed, no space left");
+        cluster.expectError(1, Harm.FULL_DISK.errors());
         Path volume = Path.of("/proc/" + plain.pid() + "/root" + cluster.data(1));
         int others = Integer.parseInt(Command.of("stat", "-f", "-c", "%d", volume.toString())
                         .run()
