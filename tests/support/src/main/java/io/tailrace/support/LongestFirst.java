@@ -14,7 +14,6 @@ public final class LongestFirst implements ClassOrderer {
     private static final List<String> LONGEST = List.of(
             "SimulationTest",
             "PlantedMistakesTest",
-            "HangingStoreTest",
             "ConsolePagesIT",
             "TutorialIT",
             "ConsoleRecordsIT",

@@ -211,6 +211,15 @@ class SimulationTest {
         assertThat(report.violations()).as(() -> describe(report)).isEmpty();
     }
 
+    /** Aiven's issue 820. */
+    @Test
+    @Tag("cluster")
+    void producersContinueWhileTheStoreHangsForTenMinutes() {
+        Report report = SIMULATOR.run(new Scenario(Scenario.Kind.HANGING_STORE, 1, 600_000, Mistake.NONE), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+    }
+
     /** A second class loader gives all objects other identity hashes, and starts with fresh static fields. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("repeatedSeeds")
@@ -229,7 +238,7 @@ class SimulationTest {
     }
 
     /** Saves the log of a failed run, and says how to repeat it. */
-    static String describe(Report report) {
+    private static String describe(Report report) {
         String name = report.scenario().toString().replace(':', '-');
         Path log = Path.of("target", "simulation", name + ".log").toAbsolutePath();
         try {
