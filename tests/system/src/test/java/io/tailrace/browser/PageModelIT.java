@@ -5,6 +5,7 @@ import static io.tailrace.broker.StockClients.addUser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.Command;
 import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(7_200)
 @Tag("browser")
+@RunsAlone
 final class PageModelIT {
 
     private static final int FIRST_SEED = TestOptions.seed();

@@ -44,6 +44,7 @@ final class RatisSettings {
 
     /**
      * A change of members fails if the joining node is silent for this long, so that it does not block other changes.
+     * A raised {@code node.timeout.ms} lengthens it, because heartbeats are then further apart.
      */
     private static final int STAGING_MS = 3_000;
 
@@ -69,7 +70,7 @@ final class RatisSettings {
         // A leader sends a heartbeat every half of the minimum timeout.
         RaftServerConfigKeys.Rpc.setTimeoutMin(it, ms(config.silenceMs()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(it, ms(config.silenceMs() + JITTER_MS));
-        RaftServerConfigKeys.setStagingTimeout(it, ms(STAGING_MS));
+        RaftServerConfigKeys.setStagingTimeout(it, ms(Math.max(STAGING_MS, config.silenceMs() * 3 / 2)));
         // How long the leader waits before it retries an unreachable voter.
         RaftServerConfigKeys.Rpc.setSleepTime(it, ms(100));
         // The first election timeout is short. A sole voter need not wait at all. With several, FirstElection has
