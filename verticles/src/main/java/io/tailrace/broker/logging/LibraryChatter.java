@@ -47,7 +47,7 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
 
     private static final Pattern PEER_IS_GONE = Pattern.compile("Connection reset|Connection timed out|Broken pipe");
     private static final Pattern POOL_HAS_STOPPED =
-            Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
+            Pattern.compile("executor terminated|the pool has been shut down|\\[(Terminated|Shutting down),");
 
     /** The top frames of a write that fails later, or at once because its socket is closed. */
     private static final Pattern FAILED_BUS_WRITE = Pattern.compile("\\S+\\.Promise\\.fail \\S+\\.Promise\\.complete "
