@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -140,6 +141,9 @@ public final class NodeProcess implements AutoCloseable {
 
     /** Waits until the process is gone, and returns its exit code. */
     public int awaitExit() throws InterruptedException {
+        if (!process.process().waitFor(60, TimeUnit.SECONDS)) {
+            throw new AssertionError("the process does not stop");
+        }
         return process.awaitExit();
     }
 
