@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.internal.runtime.HandoffExecutor;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,11 +17,11 @@ final class CallThreads {
     private static final String NAME = "tailrace-work";
 
     /** It has no limit of its own, because each call holds a slot of its processing until it returns. */
-    private static final Executor PLATFORM = Executors.newCachedThreadPool(task -> {
+    private static final Executor PLATFORM = new HandoffExecutor(Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, NAME);
         thread.setDaemon(true);
         return thread;
-    });
+    }));
 
     private static final Executor VIRTUAL = newVirtualExecutor();
 
