@@ -24,6 +24,9 @@ final class EncodedResponse implements SliceSink {
     private int cutIndex;
     private long slicedBytes;
 
+    /** The size of the buffer, once only the parts hold references to it; otherwise -1. */
+    private int releasedSize = -1;
+
     EncodedResponse(ByteBuf out, FileParts files) {
         this.out = out;
         this.files = files;
@@ -65,17 +68,18 @@ final class EncodedResponse implements SliceSink {
         requireSize(frameBytes, frameBytes());
         if (parts != null) {
             cut();
+            releasedSize = out.writerIndex();
             out.release();
         }
     }
 
     /** Returns the size of the buffer. Records do not count, because the log holds them anyway. */
     int memoryBytes() {
-        return out.writerIndex();
+        return releasedSize < 0 ? out.writerIndex() : releasedSize;
     }
 
     int frameBytes() {
-        return (int) (out.writerIndex() + slicedBytes);
+        return (int) (memoryBytes() + slicedBytes);
     }
 
     /** Returns true if the response has records, which must be released after the write. */
@@ -107,7 +111,9 @@ final class EncodedResponse implements SliceSink {
         if (parts != null) {
             parts.forEach(ReferenceCountUtil::release);
         }
-        out.release();
+        if (releasedSize < 0) {
+            out.release();
+        }
     }
 
     private void cut() {
