@@ -130,7 +130,21 @@
     </profile>
     <!-- These need all classes. -->
     <profile><id>lint</id></profile>
-    <profile><id>cluster</id></profile>
+    <profile>
+      <id>cluster</id>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Only the optimizing compiler uses the processor's instructions for ciphers and digests. It gets nothing else. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <argLine>${test.jvm.args} -Xmx3g -XX:TieredStopAtLevel=4 -XX:+UnlockDiagnosticVMOptions -XX:CompilerDirectivesFile=src/test/compiler-directives.json -XX:+DisplayVMOutputToStderr -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</argLine>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile><id>browser</id></profile>
     <profile><id>foreign-clients</id></profile>
     <profile><id>ecosystem</id></profile>
