@@ -21,23 +21,8 @@ record LogTruncation(LogState state, Staging staging) {
         return truncateTo(offset, () -> {});
     }
 
-    /** Implements {@link PartitionLog#setAsideFrom}. */
-    SetAside setAsideFrom(long offset) {
-        SetAsideWriter writer = new SetAsideWriter(state, offset);
-        try {
-            writer.prepare();
-            truncateTo(offset, writer::moveSegments);
-        } catch (StorageException e) {
-            if (e.kind() == StorageException.Kind.NO_SPACE) {
-                writer.target().discard(); // the log still has all records
-            }
-            throw e;
-        }
-        return writer.target();
-    }
-
     /** @param beforeCut runs when recovery expects the truncation, and may take away the segments that it drops */
-    private long truncateTo(long offset, Runnable beforeCut) {
+    long truncateTo(long offset, Runnable beforeCut) {
         if (offset >= state.logEndOffset()) {
             LoadedLog loaded = state.loaded();
             loaded.epochs().truncateFromEnd(offset);

@@ -312,15 +312,12 @@ public final class PartitionLog {
     }
 
     /**
-     * Like {@link #truncateTo}, but keeps the removed records for an operator. It blocks while it copies a part of one
-     * segment.
+     * Begins a truncation that keeps the removed records for an operator. The log does not change yet.
      *
      * @param offset at least the log start, and below the log end
      */
-    public SetAside setAsideFrom(long offset) {
-        SetAside kept = state.guarded(() -> cut.setAsideFrom(offset));
-        assert state.checkInvariants();
-        return kept;
+    public SetAsideWriter beginSetAside(long offset) {
+        return state.guarded(() -> new SetAsideWriter(cut, offset).reserve());
     }
 
     /**

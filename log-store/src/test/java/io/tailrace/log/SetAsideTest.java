@@ -49,7 +49,7 @@ class SetAsideTest {
             fill();
             disk.crashAt(step);
             try {
-                log.setAsideFrom(offset);
+                setAsideFrom(offset);
                 isDone = true;
             } catch (SimDisk.PowerCut expected) {
                 // The follower repeats the truncation after its start.
@@ -57,7 +57,7 @@ class SetAsideTest {
             disk = disk.afterCrash(new Random(step));
             open();
             if (log.logEndOffset() > offset) {
-                log.setAsideFrom(offset);
+                setAsideFrom(offset);
             }
             Logs.removeDue(shard, Long.MAX_VALUE / 2);
 
@@ -68,17 +68,69 @@ class SetAsideTest {
 
     @Test
     void atTheBoundTheLogKeepsItsRecordsUntilOthersAreDiscarded() {
-        SetAside first = log.setAsideFrom(20);
+        SetAside first = setAsideFrom(20);
         disk.capacityBytes(disk.usedBytes() + first.sizeBytes());
 
-        assertThatThrownBy(() -> log.setAsideFrom(18)).hasMessageContaining("tailrace set-aside discard");
+        assertThatThrownBy(() -> setAsideFrom(18)).hasMessageContaining("tailrace set-aside discard");
         assertThat(Logs.values(log, 0, log.logEndOffset(), 1_000)).isEqualTo(values(0, 20));
         assertThat(shard.listSetAside()).containsExactly(first);
 
         assertThat(first.discard()).isTrue();
         shard.tick(10_000);
-        log.setAsideFrom(18);
+        setAsideFrom(18);
         assertThat(setAside()).isEqualTo(values(18, 20));
+    }
+
+    @Test
+    void anUnfinishedCopyIsNoEntryAndLeavesNoFile() {
+        long usedBytes;
+        try (SetAsideWriter writer = log.beginSetAside(5)) {
+            usedBytes = disk.usedBytes();
+            assertThatThrownBy(writer::finish).hasMessageContaining("incomplete");
+            writer.copyPiece();
+            assertThat(disk.usedBytes()).isGreaterThan(usedBytes);
+            assertThat(shard.listSetAside()).isEmpty();
+        }
+        Logs.removeDue(shard, Long.MAX_VALUE / 2);
+
+        assertThat(disk.usedBytes()).isEqualTo(usedBytes);
+        assertThat(Logs.values(log, 0, log.logEndOffset(), 1_000)).isEqualTo(values(0, RECORDS));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCopyDoesNotCoverRecordsThatWereWrittenAfterIt(boolean replacesOne) {
+        log.truncateTo(2);
+        try (SetAsideWriter writer = log.beginSetAside(1)) {
+            writer.copyPiece();
+            assertThat(writer.covers(log, 1)).isTrue();
+            assertThat(writer.covers(log, 0)).isFalse();
+
+            log.truncateTo(replacesOne ? 1 : 2);
+            Logs.append(log, Batches.of(0, "later"));
+            Logs.commit(shard);
+
+            assertThat(writer.covers(log, 1)).isFalse();
+        }
+    }
+
+    @Test
+    void aFailedCopyTruncatesNothing() {
+        try (SetAsideWriter writer = log.beginSetAside(5)) {
+            disk.fullAfter(0);
+            writer.copyPiece();
+            disk.fullAfter(Long.MAX_VALUE);
+
+            assertThatThrownBy(writer::finish).hasMessageContaining("no space");
+        }
+        assertThat(Logs.values(log, 0, log.logEndOffset(), 1_000)).isEqualTo(values(0, RECORDS));
+    }
+
+    private SetAside setAsideFrom(long offset) {
+        try (SetAsideWriter writer = log.beginSetAside(offset)) {
+            writer.copyPiece();
+            return writer.finish();
+        }
     }
 
     private void open() {

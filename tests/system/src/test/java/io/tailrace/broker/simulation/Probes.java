@@ -11,7 +11,7 @@ import io.tailrace.cluster.replication.FollowerEffect;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
-import io.tailrace.log.SetAside;
+import io.tailrace.log.SetAsideWriter;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.journal.JournalPolicy;
 import io.vertx.core.Vertx;
@@ -75,12 +75,12 @@ public final class Probes {
     }
 
     /** No leader of a run may lack committed records. After an unclean election, a replica cannot know that. */
-    @Replaces(value = PartitionLog.class, in = "Followers")
-    public static SetAside setAsideFrom(PartitionLog log, long offset) {
+    @Replaces(value = PartitionLog.class, in = "SetAsideCopies")
+    public static SetAsideWriter beginSetAside(PartitionLog log, long offset) {
         oracle.require(
                 cluster.imageOf(log.topicPartition()).unclean() && offset >= log.committedOffset(),
                 () -> "LOST_COMMIT: " + log + " is set aside from offset " + offset);
-        return log.setAsideFrom(offset);
+        return log.beginSetAside(offset);
     }
 
     @Replaces(value = FollowerEffect.Truncate.class, in = "Followers")

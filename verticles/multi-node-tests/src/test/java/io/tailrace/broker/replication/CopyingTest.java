@@ -12,15 +12,21 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.log.SetAside;
+import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.Future;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -104,6 +110,47 @@ class CopyingTest {
         until(() -> controller.partition(TOPIC).leader() == 1);
         start(2);
         until(() -> nodes.get(1).consumed(key).equals(sent));
+    }
+
+    @Test
+    void aShardServesWhileItSetsRecordsAside() throws Exception {
+        PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, List.of(1, 2), 1), 0);
+        controller.configure(ConfigTarget.topic(TOPIC), "unclean.leader.election.enable", "true");
+        append(1, key, 0, 1);
+        until(() -> isAt(2, key, 1));
+        crash(2);
+        List<String> lost = Stream.of("a", "b", "c").map(it -> it.repeat(500_000)).toList();
+        lost.forEach(it -> assertThat(nodes.get(1).append(key, it, 30_000).error()).isEqualTo(Errors.NONE));
+        CompletableFuture<Void> copying = new CompletableFuture<>();
+        CompletableFuture<Void> mayCopy = new CompletableFuture<>();
+        nodes.get(1).disk().onRead(access -> {
+            if (Thread.currentThread().getName().startsWith("tailrace-move")) {
+                copying.complete(null);
+                mayCopy.join();
+            }
+        });
+        Path logs = Path.of(nodes.get(1).described(key).orElseThrow().directory());
+
+        try {
+            wire.cutOff(1);
+            controller.fence(1, true);
+            start(2);
+            append(2, key, 1, 2);
+            wire.join(1);
+            controller.fence(1, false);
+            until(copying::isDone);
+
+            assertThat(nodes.get(1).described(key).orElseThrow().logEndOffset()).isEqualTo(4);
+            assertThat(SetAside.list(new RealDisk(), logs)).isEmpty();
+        } finally {
+            mayCopy.complete(null);
+        }
+
+        until(() -> isAt(1, key, 2));
+        Path kept = SetAside.list(new RealDisk(), logs).getFirst().segments().getFirst();
+        assertThat(MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(kept))).records())
+                .map(it -> StandardCharsets.UTF_8.decode(it.value()).toString())
+                .isEqualTo(lost);
     }
 
     /** A consumer that comes from the next leader would begin anew, and commit that. */

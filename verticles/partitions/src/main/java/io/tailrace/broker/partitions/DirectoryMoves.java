@@ -32,6 +32,9 @@ final class DirectoryMoves {
      */
     private static final long POLL_INTERVAL_MS = 20;
 
+    /** The name of the worker that copies files for all shards. */
+    static final String THREAD = "tailrace-move";
+
     private final Vertx vertx;
     private final HostedPartitions partitions;
     private final ShardDependencies deps;
@@ -52,7 +55,7 @@ final class DirectoryMoves {
         this.partitions = partitions;
         this.deps = deps;
         this.idleTurn = idleTurn;
-        this.copyThread = vertx.createSharedWorkerExecutor("tailrace-move", 1);
+        this.copyThread = vertx.createSharedWorkerExecutor(THREAD, 1);
         moves().underWay()
                 .forEach(move -> LOG.info(
                         "{}: the log continues to move to {}", move.log().topicPartition(), move.directory()));

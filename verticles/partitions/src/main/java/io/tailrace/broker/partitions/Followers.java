@@ -52,6 +52,7 @@ final class Followers {
     private final ParkedReads reads;
     private final FollowerPages pages;
     private final FollowerWindow window;
+    private final SetAsideCopies setAside;
     private final List<Waiting> waiting = new ArrayList<>();
     private final Map<Integer, FollowedPartitions> byLeader = new HashMap<>();
 
@@ -65,7 +66,8 @@ final class Followers {
     private ByteBuffer records = NO_RECORDS;
 
     Followers(
-            Replies replies, TouchedPartitions touched, ParkedReads reads, FollowerPages pages, FollowerWindow window) {
+            Replies replies, TouchedPartitions touched, ParkedReads reads, FollowerPages pages, FollowerWindow window, SetAsideCopies setAside) {
+        this.setAside = setAside;
         this.window = window;
         this.replies = replies;
         this.touched = touched;
@@ -182,15 +184,13 @@ final class Followers {
         try {
             Errors refused = Errors.NONE;
             for (FollowerEffect effect : follower.step(event, nowMs)) {
+                if (!setAsideIfCommitted(partition, event, effect, nowMs)) {
+                    step(partition, new FollowerEvent.StepFailed(before), nowMs);
+                    return;
+                }
                 switch (effect) {
-                    case FollowerEffect.Truncate it -> {
-                        setAsideIfCommitted(partition, event, it.offset());
-                        truncate(partition, it);
-                    }
-                    case FollowerEffect.RestartAt it -> {
-                        setAsideIfCommitted(partition, event, it.offset());
-                        restart(partition, it);
-                    }
+                    case FollowerEffect.Truncate it -> truncate(partition, it);
+                    case FollowerEffect.RestartAt it -> restart(partition, it);
                     case FollowerEffect.Append it -> refused = append(partition, nowMs);
                     case FollowerEffect.Sync it -> touched.add(partition, 0);
                     case FollowerEffect.AdvanceHighWatermark it ->
@@ -224,14 +224,28 @@ final class Followers {
         }
     }
 
-    /** Asks the log for the high watermark, because the machine has lowered its own, also in an attempt that failed. */
-    private static void setAsideIfCommitted(HostedPartition partition, FollowerEvent cause, long offset) {
+    /**
+     * Returns false if the effect must wait, because it drops records that are not set aside yet. Asks the log for the high
+     * watermark, because the machine has lowered its own, also in an earlier attempt.
+     */
+    private boolean setAsideIfCommitted(HostedPartition partition, FollowerEvent cause, FollowerEffect effect, long nowMs) {
+        long offset;
+        if (effect instanceof FollowerEffect.Truncate it) {
+            offset = it.offset();
+        } else if (effect instanceof FollowerEffect.RestartAt it) {
+            offset = it.offset();
+        } else {
+            return true;
+        }
         PartitionLog log = partition.log();
         long from = Math.max(offset, log.logStartOffset());
         long last = log.logEndOffset() - 1;
         if (cause instanceof FollowerEvent.Answered it
                 && partition.coverage().mustSetAside(it.answer(), from, log.committedOffset())) {
-            SetAside kept = log.setAsideFrom(from);
+            SetAside kept = setAside.trySetAside(log, from, nowMs);
+            if (kept == null) {
+                return false;
+            }
             LOG.warn(
                     "{}: the leader lacks the records at offsets {} to {}, which may be committed. They are set aside in {};"
                             + " run tailrace set-aside to export or discard them",
@@ -240,6 +254,7 @@ final class Followers {
                     last,
                     kept.directory());
         }
+        return true;
     }
 
     private static void truncate(HostedPartition partition, FollowerEffect.Truncate it) {

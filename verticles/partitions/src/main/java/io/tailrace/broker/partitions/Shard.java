@@ -93,6 +93,7 @@ final class Shard implements ReadPipeline.Host {
     private final BackPressure backPressure;
     private final HostedPartitions partitions;
     private final Followers followers;
+    private final SetAsideCopies setAsideCopies;
     private final IsrProposals proposals;
     private final RecalledLogs recalled = new RecalledLogs();
     private final Lookups lookups;
@@ -148,7 +149,8 @@ final class Shard implements ReadPipeline.Host {
         reads = new Reads(replies, leaders, parked, reader, windows, settings.followersServe());
         failures = new FailureReports(context, deps.controller(), settings.nodeId(), deps.onCorruption());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, settings.followersServe());
-        followers = new Followers(replies, touched, parked, pages, new FollowerWindow(settings.nodeId()));
+        setAsideCopies = new SetAsideCopies(vertx);
+        followers = new Followers(replies, touched, parked, pages, new FollowerWindow(settings.nodeId()), setAsideCopies);
         replicas = NodeChannel.withBuffers(
                 vertx, deps.metadata(), Addresses::replicas, CompareLogs.class, CompareLogs.Reply.class);
         comparisons =
@@ -243,6 +245,7 @@ final class Shard implements ReadPipeline.Host {
         deps.meters().tick();
         idleTurn();
         moves.step();
+        setAsideCopies.tick(SteadyClock.nowMs());
         failures.check(partitions);
         assert checkInvariants();
         // A shard can have too many partitions to check them after each task.
@@ -513,7 +516,8 @@ final class Shard implements ReadPipeline.Host {
         vertx.cancelTimer(alarmId);
         Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
         return Future.all(silent, otherNodes == null ? silent : otherNodes.unregister())
-                .compose(unregistered -> {
+                .compose(unregistered -> setAsideCopies.close())
+                .compose(dropped -> {
                     confirmations.close();
                     turn();
                     backPressure.flush(readClocks());
