@@ -59,17 +59,19 @@ public final class Authority {
     }
 
     /**
-     * Returns the proof for a replica's role, or null.
+     * Returns the proof for a leader's role, or null.
      *
      * @param appliedEpoch the leader epoch of the state from which the replica answers
      * @param mayHaveResigned true if the controller may elect a successor although the lease is valid
      */
     public @Nullable Proof prove(PartitionKey key, int appliedEpoch, boolean mayHaveResigned) {
         PartitionImage newest = key.in(standing.image()).orElse(null);
-        if (newest != null && newest.leaderEpoch() > appliedEpoch) {
+        if (hasEnded(appliedEpoch, newest)) {
             return null;
         }
-        if (standing.isCurrent() && !mayHaveResigned) {
+        // If such a handover times out, the controller elects a successor although this leader has not resigned.
+        boolean mayBeForced = newest != null && newest.handingOver() && newest.isDeparting(newest.leader(), standing.image());
+        if (standing.isCurrent() && !mayHaveResigned && !mayBeForced) {
             return Proof.LEASED;
         }
         boolean hasNoWitness = newest != null
@@ -85,9 +87,23 @@ public final class Authority {
         return newest == null ? null : prove(claim.partition(), claim.leaderEpoch(), newest.handingOver());
     }
 
+    /** Returns the proof for a follower's role, or null. A departing one may be the last to learn that it has left the ISR. */
+    public @Nullable Proof proveFollower(PartitionKey key, int appliedEpoch, int nodeId) {
+        return isDeparting(key, nodeId) ? null : prove(key, appliedEpoch, false);
+    }
+
+    /** Returns true if the replica is {@linkplain PartitionImage#isDeparting departing}, and so sends consumers back to the leader. */
+    public boolean isDeparting(PartitionKey key, int nodeId) {
+        return key.in(standing.image()).filter(it -> it.isDeparting(nodeId, standing.image())).isPresent();
+    }
+
+    private static boolean hasEnded(int epoch, @Nullable PartitionImage newest) {
+        return newest != null && newest.leaderEpoch() > epoch;
+    }
+
     /** Returns true if a leader may acknowledge records that only it has. A confirmation does not delay a successor, so it is not enough. */
     public boolean coversUncommitted(PartitionKey key, int appliedEpoch) {
-        return standing.lease() == Lease.HELD && prove(key, appliedEpoch, false) != null;
+        return standing.lease() == Lease.HELD && !hasEnded(appliedEpoch, key.in(standing.image()).orElse(null));
     }
 
     /** Returns true if a leader may redirect a consumer. If it has no lease, its follower probably has none, and would send the consumer back. */

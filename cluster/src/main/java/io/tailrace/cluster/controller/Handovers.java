@@ -79,7 +79,7 @@ public final class Handovers {
             long beganMs = sinceMs.getOrDefault(key, nowMs);
             if (nowMs - beganMs < (isLeaving(partition.leader(), image) ? STOP_TIMEOUT_MS : TIMEOUT_MS)) {
                 running.put(key, beganMs);
-            } else if (!mustMove(partition, image)) {
+            } else if (!partition.isDeparting(partition.leader(), image)) {
                 completed.add(new PartitionChanged(
                         topic.id(), partition.withHandingOver(false).after(partition)));
             } else {
@@ -116,13 +116,6 @@ public final class Handovers {
         return Demotion.of(leader, image).isPresent()
                 ? Leadership.demoted(partition, leader, rules, image)
                 : Leadership.preferred(partition, rules);
-    }
-
-    private static boolean mustMove(PartitionImage partition, ClusterImage image) {
-        int leader = partition.leader();
-        return isLeaving(leader, image)
-                || Demotion.of(leader, image).isPresent()
-                || partition.removingReplicas().contains(leader);
     }
 
     private static boolean isLeaving(int node, ClusterImage image) {

@@ -282,4 +282,12 @@ public record PartitionImage(
                 handingOver,
                 unclean);
     }
+
+    /** Returns true if the controller may end this replica's role without its consent, because its node stops or is demoted, or it is moved away. */
+    public boolean isDeparting(int node, ClusterImage image) {
+        BrokerImage broker = image.brokers().get(node);
+        return (broker != null && broker.leaving())
+                || Demotion.of(node, image).isPresent()
+                || removingReplicas.contains(node);
+    }
 }

@@ -99,6 +99,10 @@ public final class Coverage {
         this.allDeletionsFrom = log.logEndOffset();
     }
 
+    public int nodeId() {
+        return nodeId;
+    }
+
     /** Records that segments are missing that end at this offset. */
     public void foundHole(long endOffset) {
         holeEnd = Math.max(holeEnd, endOffset);

@@ -27,6 +27,10 @@ class AuthorityTest {
         PartitionImage partition = new PartitionImage(
                         0, all, all, List.of(), List.of(), List.of(), List.of(), replicas[0], epoch, 0)
                 .withHandingOver(isHandingOver);
+        return image(partition);
+    }
+
+    private static ClusterImage image(PartitionImage partition) {
         ClusterImage empty = ClusterImage.empty("a");
         return new ClusterImage(
                 "a",
@@ -93,6 +97,18 @@ class AuthorityTest {
     void aSoleReplicaNeedsNoWitness(Lease lease) {
         assertThat(new Authority(new Standing(image(EPOCH, false, 1), lease)).prove(KEY, EPOCH, false))
                 .isNotNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1, leased", "true, 2, leased", "true, 1, null"})
+    void theLeaseDoesNotProveALeaderWhoseHandoverCanBeForced(boolean isHandingOver, int removed, String proof) {
+        PartitionImage partition = KEY.in(image(EPOCH, isHandingOver, 1, 2, 3))
+                .orElseThrow()
+                .withReplicas(List.of(1, 2, 3), List.of(), List.of(removed));
+        Standing standing = new Standing(image(partition), Lease.HELD);
+
+        assertThat(String.valueOf(new Authority(standing).prove(KEY, EPOCH, false))).isEqualTo(proof);
+        assertThat(new Authority(standing, Map.of(KEY, EPOCH)).prove(KEY, EPOCH, false)).isNotNull();
     }
 
     @Test

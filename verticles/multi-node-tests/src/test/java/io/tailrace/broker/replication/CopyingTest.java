@@ -304,6 +304,24 @@ class CopyingTest {
     }
 
     @Test
+    void aFollowerThatIsMovedAwayLeavesTheEndToItsLeader() {
+        PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, List.of(1, 2), 1), 0);
+        append(1, key, 0, 1);
+        until(() -> nodes.get(1).readNear(key, 1, 2).preferredReplica() == 2);
+        until(() -> nodes.get(2).readNear(key, 1, -1).highWatermark() == 1);
+
+        wire.cutOff(3);
+        controller.reassign(TOPIC, List.of(1, 3));
+
+        assertThat(nodes.get(2).readNear(key, 1, -1))
+                .extracting(Read.Result::error, Read.Result::preferredReplica)
+                .containsExactly(Errors.NOT_LEADER_OR_FOLLOWER, 1);
+        assertThat(nodes.get(1).readNear(key, 1, 2))
+                .extracting(Read.Result::highWatermark, Read.Result::preferredReplica)
+                .containsExactly(1L, -1);
+    }
+
+    @Test
     void recordsAreGoneEverywhereWhenTheirDeletionIsAnswered() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         append(1, key, 0, 10);

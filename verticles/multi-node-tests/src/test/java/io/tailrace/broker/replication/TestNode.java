@@ -318,6 +318,13 @@ final class TestNode implements AutoCloseable {
         return result.error();
     }
 
+    /** Reads as a Kafka consumer that prefers a replica, or -1. */
+    Read.Result readNear(PartitionKey partition, long offset, int replica) {
+        List<Read.Part> parts = List.of(new Read.Part(partition, offset, 1 << 20, -1, -1).preferring(replica));
+        Read read = new Read(Isolation.READ_UNCOMMITTED, 0, new ReadGate(0), new ByteBudget(1 << 20), parts, null, true, true);
+        return ask(partition, read).results().getFirst();
+    }
+
     Read.Result read(PartitionKey partition, long offset, boolean fromAnyReplica) {
         return ask(partition, read(partition, offset, fromAnyReplica, 0))
                 .results()

@@ -97,7 +97,7 @@ final class PartitionReader {
             HostedPartition partition, Read.Part part, Read request, Authority authority, ReadVerdict verdict) {
         if (verdict instanceof ReadVerdict.Served) {
             int replica = part.preferredReplica();
-            if (replica < 0) {
+            if (replica < 0 || authority.isDeparting(partition.key(), replica)) {
                 return verdict;
             }
             boolean hasLease = Authority.allowsRedirect(partition.prove(authority));
