@@ -119,7 +119,10 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private boolean hasLease = true;
     private boolean lacksController;
-    private boolean isCutOff;
+
+    /** Only keeps retries out of the log, and permits no answer. The gate cannot do that, because appends pass it when they are stored. */
+    private boolean rejectsAppends;
+
     private long lastCommitMs = Long.MIN_VALUE / 2;
 
     private long epochStartOffset;
@@ -199,7 +202,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     /** Returns true if this node leads, and does not reject appends for being cut off or handing over. */
     boolean takesAppends() {
-        return leading && !isCutOff && !isHandingOver();
+        return leading && !rejectsAppends && !isHandingOver();
     }
 
     /** Returns true if the high watermark can rise without a decision of the controller. */
@@ -371,7 +374,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private List<LeaderEffect<T>> onAppendRequested(LeaderEvent.AppendRequested<T> request) {
-        Errors error = isCutOff ? Errors.NOT_LEADER_OR_FOLLOWER : check(request.leaderEpoch());
+        Errors error = rejectsAppends ? Errors.NOT_LEADER_OR_FOLLOWER : check(request.leaderEpoch());
         if (error == Errors.NONE && isHandingOver()) {
             if (request.acks() != 0) {
                 held.add(request.ticket(), stagedEndOffset);
@@ -423,7 +426,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private List<LeaderEffect<T>> onLeaseChanged(boolean isHeld) {
         hasLease = isHeld;
-        isCutOff &= !isHeld;
+        rejectsAppends &= !isHeld;
         List<LeaderEffect<T>> effects = new ArrayList<>(0);
         acknowledgeAcksOne(effects);
         return effects;
@@ -435,7 +438,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             return List.of();
         }
         List<LeaderEffect<T>> effects = refuseWaiting(ticket, Errors.NOT_LEADER_OR_FOLLOWER);
-        isCutOff |= !effects.isEmpty();
+        rejectsAppends |= !effects.isEmpty();
         return effects;
     }
 
@@ -453,7 +456,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             }
         }
         leading = true;
-        isCutOff = false;
+        rejectsAppends = false;
         epochStartOffset = elected.logEndOffset();
         stagedEndOffset = epochStartOffset;
         durableEndOffset = elected.durableEndOffset();
@@ -749,7 +752,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
         if (highWatermark.advanceTo(committed)) {
             effects.add(new LeaderEffect.AdvanceHighWatermark<>(committed));
-            isCutOff = false;
+            rejectsAppends = false;
             lastCommitMs = nowMs;
             if (!hasLease || isResigning) {
                 acknowledgeAcksOne(effects);

@@ -3,6 +3,7 @@ package io.tailrace.broker.simulation;
 
 import io.tailrace.broker.simulation.platform.Alters;
 import io.tailrace.broker.simulation.platform.Replaces;
+import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.Authority.Proof;
 import io.tailrace.cluster.bus.ByteBudget;
@@ -340,7 +341,7 @@ public final class PlantedMistakes {
                 };
         // The class of a lambda is named after the caller.
         if (skipping != null && refused.getClass().getName().contains(skipping)) {
-            proven.accept(null);
+            proven.accept(Authority.proveBy(Append.Result.refused(Errors.NONE)));
         } else {
             gate.pass(proven, refused);
         }

@@ -2,13 +2,13 @@
 package io.tailrace.broker.share;
 
 import io.tailrace.broker.bus.Call;
+import io.tailrace.cluster.bus.Authority.Proof;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ShareCall;
 import io.tailrace.cluster.bus.ShareCall.Handout;
 import io.tailrace.cluster.share.ShareLimits;
 import io.tailrace.protocol.time.SteadyClock;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.protocol.Errors;
@@ -29,8 +29,8 @@ final class ShareFetcher {
     private final BiConsumer<ShareFetcher, ShareCall.Fetched> answer;
     private final List<Handout> handouts = new ArrayList<>();
 
-    /** The partitions that have passed their gates. The others hand out nothing, and get an error after the wait. */
-    private final BitSet proven = new BitSet();
+    /** The proof for each partition. One without it hands out nothing, and gets an error after the wait. */
+    private final @Nullable Proof[] proofs;
 
     private int gatesLeft;
 
@@ -60,6 +60,7 @@ final class ShareFetcher {
         this.call = call;
         this.fetch = fetch;
         this.shares = shares;
+        this.proofs = new Proof[shares.size()];
         this.answer = answer;
     }
 
@@ -89,7 +90,7 @@ final class ShareFetcher {
             shares.get(i)
                     .admit(
                             proof -> {
-                                proven.set(index);
+                                proofs[index] = proof;
                                 afterGate();
                             },
                             error -> afterGate());
@@ -128,12 +129,13 @@ final class ShareFetcher {
         }
         while (!ended && next < shares.size() && records < fetch.maxRecords() && bytes < fetch.maxBytes()) {
             SharePartitionHost share = shares.get(next);
+            Proof proof = proofs[next];
             if (share.failure() != Errors.NONE) {
                 handouts.add(Handout.refused(next, share.failure()));
                 next++;
-            } else if (proven.get(next) && share.mayHandOut() && !has(next)) {
+            } else if (proof != null && share.mayHandOut() && !has(next)) {
                 busy = true;
-                share.handOut(this, next, fetch.maxRecords() - records, (int)
+                share.handOut(proof, this, next, fetch.maxRecords() - records, (int)
                         Math.min(Integer.MAX_VALUE, fetch.maxBytes() - bytes));
                 return;
             } else {
@@ -239,8 +241,8 @@ final class ShareFetcher {
         }
         stopWaitingForMore();
         shares.forEach(share -> share.leave(this));
-        for (int index = proven.nextClearBit(0); index < shares.size(); index = proven.nextClearBit(index + 1)) {
-            if (!has(index)) {
+        for (int index = 0; index < shares.size(); index++) {
+            if (proofs[index] == null && !has(index)) {
                 handouts.add(Handout.refused(index, Errors.NOT_LEADER_OR_FOLLOWER));
             }
         }

@@ -240,8 +240,12 @@ final class SharePartitionHost {
         return share != null && !reading && share.room(1, limits()) > 0 && share.nextOffset() < seenTo;
     }
 
-    /** Reads the log and acquires records for the fetcher, which is called back in every case. */
-    void handOut(ShareFetcher to, int index, int maxRecords, int maxBytes) {
+    /**
+     * Reads the log and acquires records for the fetcher, which is called back in every case.
+     *
+     * @param proof from {@link #admit}
+     */
+    void handOut(Proof proof, ShareFetcher to, int index, int maxRecords, int maxBytes) {
         handOut(to, index, maxRecords, maxBytes, false);
     }
 
@@ -436,8 +440,11 @@ final class SharePartitionHost {
         });
     }
 
-    /** @param answer called with NONE when the change is durable, or with the error */
-    void acknowledge(String member, List<Acknowledgement> acknowledgements, Consumer<Errors> answer) {
+    /**
+     * @param proof from {@link #admit}
+     * @param answer called with NONE when the change is durable, or with the error
+     */
+    void acknowledge(Proof proof, String member, List<Acknowledgement> acknowledgements, Consumer<Errors> answer) {
         SharePartition share = state;
         if (failure != Errors.NONE || share == null) {
             // The state is not loaded or has failed, so no member holds records here.

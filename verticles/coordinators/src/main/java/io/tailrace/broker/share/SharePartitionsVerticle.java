@@ -165,7 +165,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
             SharePartitionHost share = share(request.groupId(), each.partition());
             share.admit(
                     proof -> {
-                        share.acknowledge(request.memberId(), each.acknowledgements(), done);
+                        share.acknowledge(proof, request.memberId(), each.acknowledgements(), done);
                         replies.flush();
                     },
                     done.andThen(error -> replies.flush()));
