@@ -5,9 +5,11 @@ import static io.tailrace.support.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.DeleteRecords;
+import io.tailrace.cluster.bus.FoundCorrupt;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.ConfigTarget;
@@ -24,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -121,15 +124,9 @@ class CopyingTest {
         crash(2);
         List<String> lost = Stream.of("a", "b", "c").map(it -> it.repeat(500_000)).toList();
         lost.forEach(it -> assertThat(nodes.get(1).append(key, it, 30_000).error()).isEqualTo(Errors.NONE));
-        CompletableFuture<Void> copying = new CompletableFuture<>();
         CompletableFuture<Void> mayCopy = new CompletableFuture<>();
-        nodes.get(1).disk().onRead(access -> {
-            if (Thread.currentThread().getName().startsWith("tailrace-move")) {
-                copying.complete(null);
-                mayCopy.join();
-            }
-        });
-        Path logs = Path.of(nodes.get(1).described(key).orElseThrow().directory());
+        CompletableFuture<Void> copying = holdReads("tailrace-move", mayCopy);
+        Path logs        Path logs = Path.of(nodes.get(1).described(key).orElseThrow().directory());
 
         try {
             wire.cutOff(1);
@@ -151,6 +148,50 @@ class CopyingTest {
         assertThat(MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(kept))).records())
                 .map(it -> StandardCharsets.UTF_8.decode(it.value()).toString())
                 .isEqualTo(lost);
+    }
+
+    @Test
+    void aTruncationDuringAReadForAFollowerIsNoCorruption() {
+        PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, List.of(1, 2), 1), 0);
+        append(1, key, 0, 1);
+        AtomicBoolean isReported = new AtomicBoolean();
+        nodes.get(1).vertx().eventBus().addOutboundInterceptor(sent -> {
+            if (sent.body() instanceof Call<?> call && call.request() instanceof FoundCorrupt) {
+                isReported.set(true);
+            }
+            sent.next();
+        });
+        until(() -> isAt(2, key, 1) && controller.partition(TOPIC).isr().size() == 2);
+        controller.configure(ConfigTarget.topic(TOPIC), "unclean.leader.election.enable", "true");
+        CompletableFuture<Void> mayRead = new CompletableFuture<>();
+        CompletableFuture<Void> reading = holdReads("tailrace-replica", mayRead);
+
+        try {
+            TestNode.await(nodes.get(1).send(key, 500_000));
+            until(reading::isDone);
+            controller.fence(1, true);
+            append(2, key, 1, 3);
+            controller.fence(1, false);
+            until(() -> isAt(1, key, 3));
+        } finally {
+            mayRead.complete(null);
+        }
+
+        append(2, key, 3, 10);
+        until(() -> isAt(1, key, 10));
+        assertThat(isReported).isFalse();
+    }
+
+    /** Blocks the reads of some threads of node 1. The result completes at the first one. */
+    private CompletableFuture<Void> holdReads(String threadPrefix, CompletableFuture<Void> released) {
+        CompletableFuture<Void> held = new CompletableFuture<>();
+        nodes.get(1).disk().onRead(access -> {
+            if (Thread.currentThread().getName().startsWith(threadPrefix)) {
+                held.complete(null);
+                released.join();
+            }
+        });
+        return held;
     }
 
     /** A consumer that comes from the next leader would begin anew, and commit that. */

@@ -274,7 +274,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
             bytes += result.records().sizeBytes();
         }
         deps.racks().countNode(RackTraffic.Cause.REPLICATION, followerId, bytes);
-        VerifiedRecords records = new VerifiedRecords(parts, results);
+        VerifiedRecords records = new VerifiedRecords(parts, results, this::isOutdated);
         Future<VerifiedRecords> loaded = records.readsFiles()
                 ? reader.executeBlocking(records::load, false)
                 : Future.succeededFuture(records).map(VerifiedRecords::load);
@@ -292,7 +292,9 @@ public final class ReplicaServerVerticle extends VerticleBase {
     private ReplicaMessage.Result answer(
             ReplicaMessage.Part part, Read.Result result, @Nullable List<ByteBuffer> records) {
         if (records == null) {
-            foundCorrupt(part);
+            if (!isOutdated(part)) {
+                foundCorrupt(part);
+            }
             return new ReplicaMessage.Result(FetchAnswer.refused(Errors.KAFKA_STORAGE_ERROR), NO_RECORDS);
         }
         Read.Divergence diverging = result.diverging();
@@ -305,6 +307,14 @@ public final class ReplicaServerVerticle extends VerticleBase {
                         result.records().isEmpty() ? -1 : result.records().baseOffset(),
                         result.hasAllDeletions()),
                 records);
+    }
+
+    private boolean isOutdated(ReplicaMessage.Part part) {
+        ClusterImage image = deps.metadata().image();
+        return image.topic(part.topicId())
+                .flatMap(topic -> image.partition(topic.name(), part.partition()))
+                .filter(it -> it.leaderEpoch() <= part.position().leaderEpoch())
+                .isEmpty();
     }
 
     /** Notifies the shard, so that this node stops leading with a corrupt log as soon as possible. */

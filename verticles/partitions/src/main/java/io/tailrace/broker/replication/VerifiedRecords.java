@@ -12,6 +12,7 @@ import io.tailrace.protocol.record.IntactBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,11 +29,18 @@ final class VerifiedRecords {
 
     private final List<ReplicaMessage.Part> parts;
     private final List<Read.Result> results;
+    private final Predicate<ReplicaMessage.Part> isOutdated;
     private final List<@Nullable List<ByteBuffer>> loaded = new ArrayList<>();
     private final List<Runnable> releases = new ArrayList<>();
 
-    /** Takes ownership of the records in {@code results}. Call {@link #load} once, and {@link #release} at the end. */
-    VerifiedRecords(List<ReplicaMessage.Part> parts, List<Read.Result> results) {
+    /**
+     * Takes ownership of the records in {@code results}. Call {@link #load} once, and {@link #release} at the end.
+     *
+     * @param isOutdated tests on any thread whether a part's leader epoch has ended. The log may have been truncated since
+     *     the shard chose the bytes, so a failed check is then no sign of corruption
+     */
+    VerifiedRecords(List<ReplicaMessage.Part> parts, List<Read.Result> results, Predicate<ReplicaMessage.Part> isOutdated) {
+        this.isOutdated = isOutdated;
         this.parts = parts;
         this.results = results;
         results.forEach(result -> releases.add(result.records()::release));
@@ -93,6 +101,9 @@ final class VerifiedRecords {
         try {
             bytes = bytes == null ? read(index, records) : bytes;
         } catch (StorageException unreadable) {
+            if (isOutdated.test(part)) {
+                return null;
+            }
             LOG.error(
                     "topicId={} partition={}: cannot be read for a follower",
                     part.topicId(),
@@ -102,6 +113,9 @@ final class VerifiedRecords {
         }
         IntactBatches intact = IntactBatches.of(bytes, records.baseOffset(), records.endOffset());
         if (intact.isDamaged()) {
+            if (isOutdated.test(part)) {
+                return null;
+            }
             LOG.error(
                     "topicId={} partition={}: corrupt at or after offset {}: {}",
                     part.topicId(),
