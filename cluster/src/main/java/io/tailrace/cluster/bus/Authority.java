@@ -70,7 +70,8 @@ public final class Authority {
             return null;
         }
         // If such a handover times out, the controller elects a successor although this leader has not resigned.
-        boolean mayBeForced = newest != null && newest.handingOver() && newest.isDeparting(newest.leader(), standing.image());
+        boolean mayBeForced =
+                newest != null && newest.handingOver() && newest.isDeparting(newest.leader(), standing.image());
         if (standing.isCurrent() && !mayHaveResigned && !mayBeForced) {
             return Proof.LEASED;
         }
@@ -94,7 +95,9 @@ public final class Authority {
 
     /** Returns true if the replica is {@linkplain PartitionImage#isDeparting departing}, and so sends consumers back to the leader. */
     public boolean isDeparting(PartitionKey key, int nodeId) {
-        return key.in(standing.image()).filter(it -> it.isDeparting(nodeId, standing.image())).isPresent();
+        return key.in(standing.image())
+                .filter(it -> it.isDeparting(nodeId, standing.image()))
+                .isPresent();
     }
 
     private static boolean hasEnded(int epoch, @Nullable PartitionImage newest) {
@@ -103,7 +106,8 @@ public final class Authority {
 
     /** Returns true if a leader may acknowledge records that only it has. A confirmation does not delay a successor, so it is not enough. */
     public boolean coversUncommitted(PartitionKey key, int appliedEpoch) {
-        return standing.lease() == Lease.HELD && !hasEnded(appliedEpoch, key.in(standing.image()).orElse(null));
+        return standing.lease() == Lease.HELD
+                && !hasEnded(appliedEpoch, key.in(standing.image()).orElse(null));
     }
 
     /** Returns true if a leader may redirect a consumer. If it has no lease, its follower probably has none, and would send the consumer back. */

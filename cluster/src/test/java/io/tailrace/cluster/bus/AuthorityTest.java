@@ -107,8 +107,10 @@ class AuthorityTest {
                 .withReplicas(List.of(1, 2, 3), List.of(), List.of(removed));
         Standing standing = new Standing(image(partition), Lease.HELD);
 
-        assertThat(String.valueOf(new Authority(standing).prove(KEY, EPOCH, false))).isEqualTo(proof);
-        assertThat(new Authority(standing, Map.of(KEY, EPOCH)).prove(KEY, EPOCH, false)).isNotNull();
+        assertThat(String.valueOf(new Authority(standing).prove(KEY, EPOCH, false)))
+                .isEqualTo(proof);
+        assertThat(new Authority(standing, Map.of(KEY, EPOCH)).prove(KEY, EPOCH, false))
+                .isNotNull();
     }
 
     @Test

@@ -361,7 +361,7 @@ final class SharePartitionHost {
             changed();
             // The batches had nothing to deliver, such as only markers. Continue after them.
             if (share.nextOffset() > from && failure == Errors.NONE && !to.isEnded() && mayHandOut()) {
-                handOut(to, index, maxRecords, READ_BYTES);
+                handOut(to, index, maxRecords, READ_BYTES, false);
             } else {
                 to.passed();
             }

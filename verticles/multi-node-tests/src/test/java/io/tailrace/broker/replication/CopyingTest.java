@@ -122,11 +122,13 @@ class CopyingTest {
         append(1, key, 0, 1);
         until(() -> isAt(2, key, 1));
         crash(2);
-        List<String> lost = Stream.of("a", "b", "c").map(it -> it.repeat(500_000)).toList();
-        lost.forEach(it -> assertThat(nodes.get(1).append(key, it, 30_000).error()).isEqualTo(Errors.NONE));
+        List<String> lost =
+                Stream.of("a", "b", "c").map(it -> it.repeat(500_000)).toList();
+        lost.forEach(
+                it -> assertThat(nodes.get(1).append(key, it, 30_000).error()).isEqualTo(Errors.NONE));
         CompletableFuture<Void> mayCopy = new CompletableFuture<>();
         CompletableFuture<Void> copying = holdReads("tailrace-move", mayCopy);
-        Path logs        Path logs = Path.of(nodes.get(1).described(key).orElseThrow().directory());
+        Path logs = Path.of(nodes.get(1).described(key).orElseThrow().directory());
 
         try {
             wire.cutOff(1);
@@ -145,7 +147,8 @@ class CopyingTest {
 
         until(() -> isAt(1, key, 2));
         Path kept = SetAside.list(new RealDisk(), logs).getFirst().segments().getFirst();
-        assertThat(MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(kept))).records())
+        assertThat(MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(kept)))
+                        .records())
                 .map(it -> StandardCharsets.UTF_8.decode(it.value()).toString())
                 .isEqualTo(lost);
     }

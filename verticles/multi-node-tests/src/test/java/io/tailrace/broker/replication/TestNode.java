@@ -321,7 +321,8 @@ final class TestNode implements AutoCloseable {
     /** Reads as a Kafka consumer that prefers a replica, or -1. */
     Read.Result readNear(PartitionKey partition, long offset, int replica) {
         List<Read.Part> parts = List.of(new Read.Part(partition, offset, 1 << 20, -1, -1).preferring(replica));
-        Read read = new Read(Isolation.READ_UNCOMMITTED, 0, new ReadGate(0), new ByteBudget(1 << 20), parts, null, true, true);
+        Read read = new Read(
+                Isolation.READ_UNCOMMITTED, 0, new ReadGate(0), new ByteBudget(1 << 20), parts, null, true, true);
         return ask(partition, read).results().getFirst();
     }
 

@@ -66,7 +66,12 @@ final class Followers {
     private ByteBuffer records = NO_RECORDS;
 
     Followers(
-            Replies replies, TouchedPartitions touched, ParkedReads reads, FollowerPages pages, FollowerWindow window, SetAsideCopies setAside) {
+            Replies replies,
+            TouchedPartitions touched,
+            ParkedReads reads,
+            FollowerPages pages,
+            FollowerWindow window,
+            SetAsideCopies setAside) {
         this.setAside = setAside;
         this.window = window;
         this.replies = replies;
@@ -228,7 +233,8 @@ final class Followers {
      * Returns false if the effect must wait, because it drops records that are not set aside yet. Asks the log for the high
      * watermark, because the machine has lowered its own, also in an earlier attempt.
      */
-    private boolean setAsideIfCommitted(HostedPartition partition, FollowerEvent cause, FollowerEffect effect, long nowMs) {
+    private boolean setAsideIfCommitted(
+            HostedPartition partition, FollowerEvent cause, FollowerEffect effect, long nowMs) {
         long offset;
         if (effect instanceof FollowerEffect.Truncate it) {
             offset = it.offset();

@@ -132,7 +132,9 @@ final class HostedPartition implements Coverage.Placement {
     /** Returns the proof for this replica's role as a leader or follower, or null. */
     @Nullable
     Proof prove(Authority authority) {
-        return leader.isLeading() ? authority.prove(key, leader.leaderEpoch(), leader.isResigning()) : authority.proveFollower(key, follower.leaderEpoch(), coverage.nodeId());
+        return leader.isLeading()
+                ? authority.prove(key, leader.leaderEpoch(), leader.isResigning())
+                : authority.proveFollower(key, follower.leaderEpoch(), coverage.nodeId());
     }
 
     ProducedBatches produced() {

@@ -65,7 +65,10 @@ final class SetAsideCopies {
         }
         SetAsideWriter writer = log.beginSetAside(offset);
         if (writer.remainingBytes() > MAX_INLINE_BYTES) {
-            LOG.info("{}: copying {} bytes that the leader lacks, to set them aside", log.topicPartition(), writer.remainingBytes());
+            LOG.info(
+                    "{}: copying {} bytes that the leader lacks, to set them aside",
+                    log.topicPartition(),
+                    writer.remainingBytes());
             copy = new Copy(log, writer);
             copyPiece(writer);
             return null;

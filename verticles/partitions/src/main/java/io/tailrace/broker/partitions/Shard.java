@@ -150,7 +150,8 @@ final class Shard implements ReadPipeline.Host {
         failures = new FailureReports(context, deps.controller(), settings.nodeId(), deps.onCorruption());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, settings.followersServe());
         setAsideCopies = new SetAsideCopies(vertx);
-        followers = new Followers(replies, touched, parked, pages, new FollowerWindow(settings.nodeId()), setAsideCopies);
+        followers =
+                new Followers(replies, touched, parked, pages, new FollowerWindow(settings.nodeId()), setAsideCopies);
         replicas = NodeChannel.withBuffers(
                 vertx, deps.metadata(), Addresses::replicas, CompareLogs.class, CompareLogs.Reply.class);
         comparisons =

@@ -39,7 +39,8 @@ final class VerifiedRecords {
      * @param isOutdated tests on any thread whether a part's leader epoch has ended. The log may have been truncated since
      *     the shard chose the bytes, so a failed check is then no sign of corruption
      */
-    VerifiedRecords(List<ReplicaMessage.Part> parts, List<Read.Result> results, Predicate<ReplicaMessage.Part> isOutdated) {
+    VerifiedRecords(
+            List<ReplicaMessage.Part> parts, List<Read.Result> results, Predicate<ReplicaMessage.Part> isOutdated) {
         this.isOutdated = isOutdated;
         this.parts = parts;
         this.results = results;
