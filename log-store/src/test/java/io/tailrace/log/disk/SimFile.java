@@ -82,7 +82,8 @@ final class SimFile {
         } else {
             after.size = low + random.nextInt(high - low + 1);
         }
-        after.bytes = Arrays.copyOf(Arrays.copyOf(durable, durableSize), after.size);
+        after.bytes = new byte[after.size];
+        System.arraycopy(durable, 0, after.bytes, 0, Math.min(durableSize, after.size));
         int survival = random.nextInt(4); // 0: none of the blocks, 3: all of them
         for (int block = dirty.nextSetBit(0); block >= 0; block = dirty.nextSetBit(block + 1)) {
             int from = block * BLOCK_BYTES;

@@ -14,11 +14,13 @@ import io.tailrace.cluster.coordinator.UndoJournal;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Context;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -65,6 +67,11 @@ public final class CoordinatorHost<Q, A, F> {
     private final HostedCoordinator.Dependencies dependencies;
     private final Consumer<HostedCoordinator<Q, A, F>> onActive;
     private final Map<Integer, HostedCoordinator<Q, A, F>> hosted = new HashMap<>();
+
+    /** The settings of the brokers and the topic from which {@link #maxMessageBytes} was parsed. */
+    private List<Map<String, ?>> parsedConfigs = List.of();
+
+    private int maxMessageBytes;
     private boolean imageScheduled;
     private volatile boolean closed;
 
@@ -116,9 +123,7 @@ public final class CoordinatorHost<Q, A, F> {
         Set<Integer> gone = new HashSet<>(hosted.keySet());
         image.topic(kind.topic()).ifPresent(topic -> {
             dependencies.admission().follow(topic, node.id());
-            int maxMessageBytes = TopicConfigs.logConfig(node.layers().apply(image), topic.configs())
-                    .records()
-                    .maxBatchBytes();
+            updateMaxMessageBytes(image, topic);
             for (PartitionImage partition : topic.partitions()) {
                 if (kind.share().test(partition.index())) {
                     onPartition(PartitionKey.of(topic, partition.index()), partition);
@@ -129,6 +134,17 @@ public final class CoordinatorHost<Q, A, F> {
         });
         gone.forEach(this::drop);
         onImage.accept(image);
+    }
+
+    /** Parsing costs more than the rest of an update, and few images change a setting. */
+    private void updateMaxMessageBytes(ClusterImage image, TopicImage topic) {
+        List<Map<String, ?>> configs = List.of(image.brokerConfigs(), topic.configs());
+        if (!configs.equals(parsedConfigs)) {
+            maxMessageBytes = TopicConfigs.logConfig(node.layers().apply(image), topic.configs())
+                    .records()
+                    .maxBatchBytes();
+            parsedConfigs = configs;
+        }
     }
 
     private void onPartition(PartitionKey key, PartitionImage partition) {

@@ -30,6 +30,8 @@ public final class Scheduler implements AutoCloseable {
 
     private static final int MAX_LOG_LINES = 20_000;
 
+    private static final long SOON_NANOS = 20_000_000;
+
     private static volatile Scheduler active;
 
     private record Event(long atNanos, long sequence, Runnable action) implements Comparable<Event> {
@@ -45,7 +47,11 @@ public final class Scheduler implements AutoCloseable {
     final Set<BlockingTasks.Task> blockingTasks = new LinkedHashSet<>();
 
     private final Thread owner = Thread.currentThread();
-    private final PriorityQueue<Event> events = new PriorityQueue<>();
+
+    // Most events are due at once, while most waiting ones are timeouts. Two queues keep the busy one shallow.
+    private final PriorityQueue<Event> soon = new PriorityQueue<>();
+    private final PriorityQueue<Event> later = new PriorityQueue<>();
+
     private final SplittableRandom seeds;
     private final SplittableRandom noise;
     private final Deque<String> log = new ArrayDeque<>();
@@ -117,6 +123,7 @@ public final class Scheduler implements AutoCloseable {
         if (!Thread.currentThread().equals(owner) && !(Thread.currentThread() instanceof BlockingTasks.Task)) {
             violation("a real thread took part: " + Thread.currentThread().getName());
         } else if (current == null || !current.isHung()) {
+            PriorityQueue<Event> events = delayNanos < SOON_NANOS ? soon : later;
             events.add(new Event(nowNanos + Math.clamp(delayNanos, 0, Long.MAX_VALUE / 2), sequence++, action));
         }
     }
@@ -141,14 +148,18 @@ public final class Scheduler implements AutoCloseable {
     /** Runs events for at least the given time, or until the first violation. */
     public void runFor(long durationMs) {
         long endNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(durationMs);
-        while (violations.isEmpty() && !events.isEmpty() && events.peek().atNanos <= endNanos) {
+        while (violations.isEmpty() && nextQueue().peek() instanceof Event next && next.atNanos <= endNanos) {
             runNextEvent();
         }
         nowNanos = Math.max(endNanos, lastEventNanos);
     }
 
+    private PriorityQueue<Event> nextQueue() {
+        return soon.isEmpty() || (!later.isEmpty() && later.peek().compareTo(soon.peek()) < 0) ? later : soon;
+    }
+
     private void runNextEvent() {
-        Event next = events.remove();
+        Event next = nextQueue().remove();
         nowNanos = next.atNanos;
         lastEventNanos = nowNanos;
         trace = 31 * trace + nowNanos;
@@ -226,6 +237,7 @@ public final class Scheduler implements AutoCloseable {
     @Override
     public void close() {
         BlockingTasks.Task.abandonAll(this);
-        events.clear();
+        soon.clear();
+        later.clear();
     }
 }

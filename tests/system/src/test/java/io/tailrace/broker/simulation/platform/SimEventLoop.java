@@ -66,7 +66,7 @@ class SimEventLoop extends AbstractEventExecutor implements EventLoop {
 
     private final class Timeout<V> extends DefaultPromise<V> implements ScheduledFuture<V> {
 
-        private final Callable<V> task;
+        private Callable<V> task;
         private final long periodNanos;
         private long dueNanos = scheduler.nowNanos();
 
@@ -84,6 +84,13 @@ class SimEventLoop extends AbstractEventExecutor implements EventLoop {
                 }
             });
             return this;
+        }
+
+        /** The event stays in the scheduler until it is due, and must not keep a request and its response alive. */
+        @Override
+        public boolean cancel(boolean mayInterrupt) {
+            task = null;
+            return super.cancel(mayInterrupt);
         }
 
         private void run() {

@@ -231,6 +231,11 @@ public final class StandIns {
         }
 
         @Override
+        public boolean contains(Object element) {
+            return elements.contains(element);
+        }
+
+        @Override
         public Iterator<E> iterator() {
             return elements.iterator();
         }
@@ -247,6 +252,11 @@ public final class StandIns {
 
         OrderedMap(Map<? extends K, ? extends V> source) {
             entries = Collections.unmodifiableMap(new LinkedHashMap<>(source));
+        }
+
+        @Override
+        public boolean containsKey(Object key) {
+            return entries.containsKey(key);
         }
 
         @Override
