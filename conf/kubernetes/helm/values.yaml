@@ -22,6 +22,8 @@ env: []
 
 # What only the nodes know: a secret with the key cluster-secret. One is made if you name none; name one where charts are rendered without the cluster.
 clusterSecret: ""
+# A second such secret, which the nodes accept while you change the first.
+acceptedClusterSecret: ""
 
 # Encrypts the ports for clients and browsers. Set one of "generate", "issuer" and "secret". A renewed certificate is read without a restart.
 tls:

@@ -128,6 +128,9 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - { name: TAILRACE_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, value: "{{ $name }}:9192" }
 - { name: TAILRACE_CLUSTER_BEGIN_NODES, valueFrom: { configMapKeyRef: { name: {{ $name }}-founders, key: nodes } } }
 - { name: TAILRACE_CLUSTER_SECRET_FILE, value: /etc/tailrace/cluster-secret }
+{{- if .Values.acceptedClusterSecret }}
+- { name: TAILRACE_CLUSTER_ACCEPTED_SECRET_FILE, value: /etc/tailrace-accepted/cluster-secret }
+{{- end }}
 - { name: TAILRACE_CONTROLLED_SHUTDOWN_WAIT_MS, value: "{{ mul (sub .Values.gracePeriodSeconds 20) 1000 }}" }
 {{- if ne (int (.Values.moveSeconds | default 20)) 20 }}
 - { name: TAILRACE_HTTP_SHUTDOWN_MOVE_MS, value: "{{ mul .Values.moveSeconds 1000 }}" }
@@ -333,6 +336,9 @@ spec:
       volumeMounts:
         - { name: data, mountPath: /var/lib/tailrace }
         - { name: secret, mountPath: /etc/tailrace, readOnly: true }
+        {{- if .Values.acceptedClusterSecret }}
+        - { name: tailrace-accepted, mountPath: /etc/tailrace-accepted, readOnly: true }
+        {{- end }}
         {{- if (include "tailrace.tlsSecret" .) }}
         - { name: tls, mountPath: /etc/tailrace-tls, readOnly: true }
         {{- end }}
@@ -357,6 +363,9 @@ spec:
   volumes:
     {{- if not (has "secret" $replaced) }}
     - { name: secret, secret: { secretName: {{ include "tailrace.secret" . }} } }
+    {{- end }}
+    {{- with .Values.acceptedClusterSecret }}
+    - { name: tailrace-accepted, secret: { secretName: {{ quote . }} } }
     {{- end }}
     {{- if and (include "tailrace.tlsSecret" .) (not (has "tls" $replaced)) }}
     - { name: tls, secret: { secretName: {{ include "tailrace.tlsSecret" . }} } }

@@ -222,6 +222,22 @@ for (const [stage, welcome] of [['before', null], ['after', {}]]) {
   });
 }
 
+test('a new signature of the producer replaces the old one, and keeps the receipts', async (t) => {
+  const { client, sockets, pass, say } = site(t, () => ({ producer: '07' }));
+  collect(client.subscribe('t'));
+  await turn();
+  await say(0, { type: 'producer', producer: '7' });
+  client.publish('t', 1);
+  await say(0, { type: 'pubbed', seq: 2, partition: 0, offset: 0, receipt: 'r1' });
+  await say(0, STOPPING);
+  await pass(2_100);
+  for (const socket of [...sockets]) socket.close(1006);
+  await pass(1_500);
+
+  const { hello } = sockets.at(-1);
+  assert.deepEqual([hello.producer, hello.receipts], ['07', ['r1']]);
+});
+
 for (const isOld of [true, false]) {
   for (const cause of ['a late welcome', 'no welcome', 'a break']) {
     test(`after ${cause}, a node ${isOld ? 'before 0.6.0 gets a new' : 'since 0.6.0 gets the same'} session`, async (t) => {

@@ -92,8 +92,10 @@ export class Publisher {
   }
 
   /** Sends all unacknowledged records on a new connection. */
-  resume({ node, resumed }) {
+  resume({ node, resumed, producer }) {
     this.#node = node;
+    // The same producer gets a new signature when the cluster's secret changes.
+    if (producer) this.#producer = producer;
     // Without a producer nothing was written.
     if (this.#unnamed || (this.#producer && !resumed)) {
       this.fail(new TailraceError('unknown', true, 'the server has forgotten what it was sent'), (pub) => pub.sent > 0);

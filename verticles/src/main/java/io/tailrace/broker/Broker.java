@@ -106,6 +106,7 @@ public final class Broker {
         clusterPort.onRefusal(broken::tryComplete);
         core.health.watch(ProblemCode.CLUSTER_CONFLICT, () -> clusterPort.conflict().stream()
                 .toList());
+        clusterPort.peers().ifPresent(it -> core.health.watch(ProblemCode.SECRET_MISMATCH, it::mismatches));
         this.certificates = new CertificateWatch(core.live, Instant::now, core.metrics.registry());
         core.health.watch(certificates::problems);
         this.gateway = new GatewayDeployment(vertx, config, core.memory, storage.space());
@@ -123,9 +124,6 @@ public final class Broker {
         FoundStorage found;
         try {
             found = StorageCheck.run(config);
-            if (found.lineage().isEmpty()) {
-                CertificateWatch.checkFirstStart(config);
-            }
         } catch (IOException refused) {
             return Future.failedFuture(refused);
         }
@@ -150,9 +148,9 @@ public final class Broker {
         Future<Vertx> made = tls.map(it -> VertxSettings.createClustered(config, it))
                 .orElseGet(() -> Future.succeededFuture(VertxSettings.create(config)));
         made.onFailure(started::fail).onSuccess(vertx -> ClusterPort.take(vertx, config, found, tls)
-                .compose(clusterPort -> vertx.<NodeStorage>executeBlocking(
-                                () -> NodeStorage.open(config, found, clusterPort.joined()))
-                        .map(storage -> new Broker(vertx, config, clusterPort, storage)))
+                .compose(
+                        clusterPort -> vertx.<NodeStorage>executeBlocking(() -> openStorage(config, found, clusterPort))
+                                .map(storage -> new Broker(vertx, config, clusterPort, storage)))
                 .onSuccess(broker -> {
                     tls.filter(NodeTls::isOn)
                             .ifPresent(it -> broker.certificates.add(
@@ -163,6 +161,22 @@ public final class Broker {
                 })
                 .onFailure(failure -> vertx.close().onComplete(closed -> started.fail(failure))));
         return started.future();
+    }
+
+    /**
+     * Only a new cluster rejects the mistakes with which earlier releases started. An existing one may serve clients
+     * despite them, and needs its nodes back, also stateless ones and those with a new disk.
+     */
+    private static NodeStorage openStorage(BrokerConfig config, FoundStorage found, ClusterPort clusterPort)
+            throws Exception {
+        if (found.lineage().isEmpty() && clusterPort.joined().isEmpty()) {
+            CertificateWatch.checkFirstStart(config);
+            Optional<String> emptyFile = config.cluster().emptySecretFile();
+            if (emptyFile.isPresent()) {
+                throw new IOException(ClusterConfig.describeEmptyFile(emptyFile.get()));
+            }
+        }
+        return NodeStorage.open(config, found, clusterPort.joined());
     }
 
     /** A part that has failed for good need not be waited for: what starts after it may wait for it for a minute. */
@@ -176,6 +190,7 @@ public final class Broker {
     private static NodeTls tls(ClusterConfig cluster) {
         return NodeTls.of(
                 cluster.secret(),
+                cluster.acceptedSecret(),
                 cluster.tls().mode(),
                 cluster.tls().engine(),
                 cluster.tls().certificates());
@@ -304,6 +319,7 @@ public final class Broker {
                                         config.http(),
                                         gate,
                                         config.cluster().secret(),
+                                        config.cluster().acceptedSecret(),
                                         storage.claimed().getFirst().directoryId()),
                                 https.getFirst(),
                                 https.getLast()),

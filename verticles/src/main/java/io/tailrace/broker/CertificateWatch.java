@@ -59,8 +59,8 @@ final class CertificateWatch {
     }
 
     /**
-     * Rejects stores with which every handshake fails. Only a node's first start does that: a node with data may serve
-     * clients at other ports, so it starts, and reports a problem.
+     * Rejects stores with which every handshake fails. Only the node that begins a cluster does that. Any other may
+     * serve clients at other ports, so it starts, and reports a problem.
      */
     static void checkFirstStart(BrokerConfig config) throws IOException {
         for (Map.Entry<String, TlsConfig> port : config.security().tls().entrySet()) {

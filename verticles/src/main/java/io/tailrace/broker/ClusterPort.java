@@ -81,8 +81,10 @@ final class ClusterPort implements ClusterLinks {
                     Optional.empty(),
                     new Identity(Optional.empty(), true)));
         }
-        PeerVerticle peers =
-                new PeerVerticle(cluster.listener().orElseThrow(), new PeerSecret(cluster.secret()), tls.get());
+        PeerVerticle peers = new PeerVerticle(
+                cluster.listener().orElseThrow(),
+                new PeerSecret(cluster.secret(), cluster.acceptedSecret()),
+                tls.get());
         LinkReplicaTransport.Nodes.announce(peers, config.node().shards());
         ClusterFormation formation =
                 new ClusterFormation(vertx, peers, membership.endpoints(), cluster.bootstrap(), cluster.beginNodes());

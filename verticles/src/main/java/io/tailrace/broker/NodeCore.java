@@ -443,7 +443,8 @@ public final class NodeCore {
                 metadata.controller(),
                 nodes,
                 new CoordinatorTopics(metadata.view(), metadata.controller(), config.internalTopics()),
-                config.cluster().secret());
+                config.cluster().secret(),
+                config.cluster().acceptedSecret());
         mirror = NodeMirror.start(vertx, bus, own, metrics.registry());
         return Future.succeededFuture();
     }

@@ -66,6 +66,10 @@ public enum ProblemCode {
             WARNING,
             "Other nodes lead its partitions, and producers do not wait for it.",
             "Check the network between the cluster ports of the two nodes."),
+    SECRET_MISMATCH(
+            WARNING,
+            "These nodes cannot connect, so one of them serves no client.",
+            "Restart the node that differs with the cluster's secret and TLS settings. To change the secret, first give all nodes the new one as cluster.accepted.secret."),
     NODE_UNREACHABLE(
             WARNING,
             "Requests to the node may time out, and its own problems may be missing here.",

@@ -10,14 +10,14 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /** Programs of Node that tests use: npm, and the packages that are pinned beside the checks of the browser's client. */
-final class NodeTools {
+public final class NodeTools {
 
     private static final Path CHECKS = Golden.REPOSITORY.resolve("websocket-gateway/src/test/js");
 
     private NodeTools() {}
 
     /** A file of a package; all of them are installed if they are not. */
-    static synchronized Path file(String name) throws Exception {
+    public static synchronized Path file(String name) throws Exception {
         Path packages = CHECKS.resolve("node_modules");
         if (!Files.exists(packages.resolve(name))) {
             run(CHECKS, "npm", "ci", "--silent", "--no-audit", "--no-fund");

@@ -58,7 +58,11 @@ class NodeCertificatesTest {
     private NodeTls tls(Path... stores) {
         ClusterConfig config = config(stores);
         return NodeTls.of(
-                config.secret(), config.tls().mode(), engine, config.tls().certificates());
+                config.secret(),
+                config.acceptedSecret(),
+                config.tls().mode(),
+                engine,
+                config.tls().certificates());
     }
 
     private static ClusterConfig config(Path... stores) {

@@ -16,6 +16,7 @@ import io.tailrace.broker.tools.KafkaTools;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.Golden;
 import io.tailrace.support.LogLines;
 import io.vertx.core.Vertx;
@@ -44,6 +45,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerTokenCallback;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ThrowingRunnable;
 import org.jose4j.jwt.JwtClaims;
 import org.jose4j.jwt.NumericDate;
 import org.junit.jupiter.api.AfterAll;
@@ -116,6 +118,38 @@ class TokenLoginIT {
     static void stop() {
         broker.close();
         issuer.close();
+    }
+
+    @Test
+    void theTrustStoreForTheServiceIsReloaded() throws Exception {
+        Certificates certificates = new Certificates(dir);
+        Path own = dir.resolve("issuer.p12");
+        Path store = certificates.trusting("renewed");
+        Vertx vertx = Vertx.vertx();
+        try (Issuer service = new Issuer()) {
+            URI keys = URI.create(service.encryptedKeys(own));
+            IssuerClient client = new IssuerClient(
+                    vertx,
+                    Map.of(
+                            "ssl.truststore.location",
+                            store.toString(),
+                            "ssl.truststore.password",
+                            Certificates.PASSWORD));
+            ThrowingRunnable isRefused = () -> assertThatThrownBy(() -> BrokerFixture.await(client.get(keys)))
+                    .hasStackTraceContaining("SSL");
+            ThrowingRunnable works = () ->
+                    assertThat(BrokerFixture.await(client.get(keys)).toString()).contains("keys");
+            Eventually.eventually(isRefused);
+
+            certificates.trusting("renewed", own);
+            Eventually.eventually(works);
+            Files.writeString(store, "half a file");
+            Eventually.eventually(works);
+            certificates.trusting("renewed");
+            Eventually.eventually(isRefused);
+        } finally {
+            BrokerFixture.await(vertx.close());
+        }
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.tailrace.broker.chaos.Operation.Mode;
 import io.tailrace.broker.chaos.Operation.Send;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -36,11 +37,16 @@ final class RollingLoad implements AutoCloseable {
     private int latenciesReported;
 
     RollingLoad(String bootstrap, List<TopicPartition> partitions, int perSecond) {
-        producer = new NumberedProducer(bootstrap, Map.of(), partitions, history);
+        this(bootstrap, Map.of(), partitions, perSecond);
+    }
+
+    /** @param security further settings of both clients */
+    RollingLoad(String bootstrap, Map<String, Object> security, List<TopicPartition> partitions, int perSecond) {
+        producer = new NumberedProducer(bootstrap, security, partitions, history);
         producer.start(perSecond);
         List<String> topics =
                 partitions.stream().map(TopicPartition::topic).distinct().toList();
-        reader = Thread.ofPlatform().name("rolling-consumer").start(() -> consume(bootstrap, topics));
+        reader = Thread.ofPlatform().name("rolling-consumer").start(() -> consume(bootstrap, security, topics));
     }
 
     long acknowledgements() {
@@ -85,9 +91,9 @@ final class RollingLoad implements AutoCloseable {
         assertThat(history.anomalies()).isEmpty();
     }
 
-    private void consume(String bootstrap, List<String> topics) {
-        Map<String, Object> config =
-                Map.of("bootstrap.servers", bootstrap, "group.id", GROUP, "auto.offset.reset", "earliest");
+    private void consume(String bootstrap, Map<String, Object> security, List<String> topics) {
+        Map<String, Object> config = new HashMap<>(security);
+        config.putAll(Map.of("bootstrap.servers", bootstrap, "group.id", GROUP, "auto.offset.reset", "earliest"));
         try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
             Assignments assignments = new Assignments();
             consumer.subscribe(topics, assignments);

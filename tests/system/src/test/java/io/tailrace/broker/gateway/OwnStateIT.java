@@ -190,6 +190,60 @@ final class OwnStateIT {
         }
     }
 
+    @Test
+    void tokensAndProducersOutliveARotationOfTheSecret() throws Exception {
+        String publish = "{'type':'pub','seq':1,'topic':'chat','value':'once'}";
+        List<String> old;
+        List<String> fresh;
+        String producer;
+        try (TokenIssuer issuer = start("cluster.secret", "old")) {
+            old = tokensOfBothFormats(issuer);
+            issuer.broker().topic("chat", 1);
+            try (Socket ann = session(issuer, "ann", "")) {
+                TokenIssuer.send(ann, publish);
+                producer = ann.next("producer").getString("producer");
+                ann.next("pubbed");
+            }
+        }
+        try (TokenIssuer issuer = restartWithSecrets("new", "old")) {
+            assertThat(old).allMatch(it -> read(issuer, it).statusCode() == 200);
+            fresh = tokensOfBothFormats(issuer);
+            try (Socket eve = session(issuer, "eve", producer);
+                    Socket ann = session(issuer, "ann", producer)) {
+                assertThat(eve.next("welcome").fieldNames()).doesNotContain("producer");
+                JsonObject welcome = ann.next("welcome");
+                assertThat(welcome.getBoolean("resumed")).isTrue();
+                producer = welcome.getString("producer");
+            }
+        }
+        try (TokenIssuer issuer = restartWithSecrets("new", "")) {
+            assertThat(fresh).allMatch(it -> read(issuer, it).statusCode() == 200);
+            assertThat(old).allMatch(it -> read(issuer, it).statusCode() == 401);
+            try (Socket ann = session(issuer, "ann", producer)) {
+                assertThat(ann.next("welcome").getBoolean("resumed")).isTrue();
+                TokenIssuer.send(ann, publish);
+                assertThat(ann.next("pubbed").getLong("offset")).isZero();
+            }
+        }
+    }
+
+    private static List<String> tokensOfBothFormats(TokenIssuer issuer) throws Exception {
+        List<String> tokens = List.of(issuer.token("{}"), issuer.token("{'name':'ann'}"));
+        assertThat(tokens).extracting(it -> it.split("\\.", -1).length).containsExactly(2, 3);
+        return tokens;
+    }
+
+    private TokenIssuer restartWithSecrets(String own, String accepted) {
+        return new TokenIssuer(BrokerFixture.start(
+                dir.resolve("data"),
+                "http.authentication",
+                "basic",
+                "cluster.secret",
+                own,
+                "cluster.accepted.secret",
+                accepted));
+    }
+
     private static Socket session(TokenIssuer issuer, String user, String producer) throws Exception {
         JsonObject hello = JsonObject.of(
                 "type", "hello", "session", "5f0c5b1e9d2a4c77", "token", issuer.token("{'name':'" + user + "'}"));

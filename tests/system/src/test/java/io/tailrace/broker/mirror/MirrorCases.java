@@ -55,13 +55,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node mirrors a source, which a subclass starts. Each test has topics of its own, and starts the mirror for these. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class MirrorCases {
-    private static final String PASSWORD = "s3cret-of-the-source";
+    static final String PASSWORD = "s3cret-of-the-source";
     private static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
     Path dir;
     private Path identity;
     private int securePort;
-    private int plainLoginPort;
+    int plainLoginPort;
     private AutoCloseable sourceBroker;
     BrokerFixture node;
     MirrorClients source;

@@ -5,9 +5,11 @@ import static io.tailrace.support.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.LogLines;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -64,5 +66,34 @@ final class MirrorIT extends SwitchCases {
                 dir.resolve("data"),
                 Stream.concat(Stream.of("listeners", listeners), Stream.of(settings))
                         .toArray(String[]::new));
+    }
+
+    @Test
+    void theStoredLoginOutlivesARotationOfTheSecret() throws Exception {
+        TopicPartition partition = source.topic("rotated", 1);
+        Path data = dir.resolve("rotating");
+        try (BrokerFixture old = BrokerFixture.start(data, "cluster.secret", "old");
+                MirrorClients clients = new MirrorClients(old.address())) {
+            clients.mirror(
+                    "127.0.0.1:" + plainLoginPort,
+                    "--topics",
+                    "rotated",
+                    "--source-login",
+                    "mover:" + PASSWORD,
+                    "--skip",
+                    "groups,rules,quotas");
+        }
+        try (LogLines log = new LogLines(MirrorCommands.class.getName()).withInfo();
+                BrokerFixture both =
+                        BrokerFixture.start(data, "cluster.secret", "new", "cluster.accepted.secret", "old");
+                MirrorClients clients = new MirrorClients(both.address())) {
+            eventually(() -> assertThat(log.messages()).anyMatch(it -> it.contains("the login is now stored")));
+            clients.awaitCopy("rotated");
+        }
+        source.write(partition, "v", 3);
+        try (BrokerFixture fresh = BrokerFixture.start(data, "cluster.secret", "new");
+                MirrorClients clients = new MirrorClients(fresh.address())) {
+            eventually(() -> assertThat(clients.end(partition)).isEqualTo(3));
+        }
     }
 }

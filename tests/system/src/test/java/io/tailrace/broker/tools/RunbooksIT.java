@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.node.Ledger;
 import io.tailrace.support.Http;
+import io.tailrace.support.TestOptions;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.QuorumInfo;
@@ -45,6 +46,10 @@ final class RunbooksIT {
 
             for (String runbook : List.of("Replace a disk", "Replace a machine", "Restore a cluster")) {
                 guide.follow("## " + runbook);
+                assertWhole(ledger, subject);
+            }
+            if (TestOptions.isFull()) {
+                guide.follow("## Change the cluster's secret");
                 assertWhole(ledger, subject);
             }
         }

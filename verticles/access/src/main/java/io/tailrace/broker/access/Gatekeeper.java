@@ -110,9 +110,11 @@ public final class Gatekeeper {
      * Returns the authentication and authorization for users of the gateway.
      *
      * @param secret the cluster's secret. If it is empty, the node is alone and signs with a random one
+     * @param accepted a further secret with which tokens may be signed
      * @param directoryId a random id that the node stores, and that no token can read
      */
-    public Access visitors(HttpConfig http, HttpGate gate, String secret, String directoryId) {
+    public Access visitors(
+            HttpConfig http, HttpGate gate, String secret, Optional<String> accepted, String directoryId) {
         ListenerAddress listener = http.webSocketListener();
         return new VisitorAccess(
                 vertx,
@@ -122,6 +124,7 @@ public final class Gatekeeper {
                 passwords(listener),
                 secret.isEmpty() ? randomSecret() : secret.getBytes(StandardCharsets.UTF_8),
                 (secret.isEmpty() ? directoryId : secret).getBytes(StandardCharsets.UTF_8),
+                accepted.flatMap(it -> passwords(listener).map(known -> new AcceptedSecret(it, known))),
                 Optional.ofNullable(config.get().tls().get(listener.name())).map(TlsConfig::names),
                 Optional.ofNullable(config.get().sasl().get(listener.name()))
                         .flatMap(Sasl::issuer)

@@ -15,6 +15,7 @@ import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.acl.AclOperation;
@@ -30,6 +31,7 @@ import org.slf4j.LoggerFactory;
  * @param passwords absent if no password is required
  * @param secret the secret that the nodes of the cluster share
  * @param durableSecret the same, or that of a single node which survives its restarts
+ * @param acceptedSecret present while the secret changes
  * @param names what the holders of certificates are called; absent if none are shown
  * @param tokens checks tokens for programs; absent if they are not taken
  * @param login where browsers log in; absent if they ask for passwords themselves
@@ -43,6 +45,7 @@ record VisitorAccess(
         Optional<Passwords> passwords,
         byte[] secret,
         byte[] durableSecret,
+        Optional<AcceptedSecret> acceptedSecret,
         Optional<SslPrincipalMapper> names,
         Optional<TokenCheck> tokens,
         Optional<OpenIdLogin> login,
@@ -93,6 +96,11 @@ record VisitorAccess(
     @Override
     public Optional<byte[]> signDurably(String user, byte[] text) {
         return passwords.flatMap(known -> known.seal(user, durableSecret, text));
+    }
+
+    @Override
+    public boolean matchesAcceptedSecret(String user, byte[] text, Predicate<byte[]> isRight) {
+        return acceptedSecret.isPresent() && acceptedSecret.get().matches(user, text, isRight);
     }
 
     /** Of programs, and of browsers that have logged in. */

@@ -29,6 +29,8 @@ import java.util.Set;
  * @param beginNodes the number of nodes that form a new cluster; 0 for the number of {@code bootstrap} entries, -1 if
  *     this node never forms one
  * @param secret the secret that all nodes share; empty only for a standalone node
+ * @param acceptedSecret a further secret that other nodes, tokens and stored values may use during a rotation
+ * @param emptySecretFile the file that should hold the secret, but is empty
  * @param voters the number of voters of the metadata log; further nodes are observers
  * @param replicaLagMaxMs the time after which a lagging follower leaves the ISR
  */
@@ -38,6 +40,8 @@ public record ClusterConfig(
         List<PeerAddress> bootstrap,
         int beginNodes,
         String secret,
+        Optional<String> acceptedSecret,
+        Optional<String> emptySecretFile,
         Tls tls,
         int voters,
         long heartbeatMs,
@@ -109,6 +113,14 @@ public record ClusterConfig(
             "Shared secret with which nodes authenticate each other. Prefer cluster.secret.file.");
     static final Key<Optional<String>> SECRET_FILE = Key.optional(
             "cluster.secret.file", "a file", "File with the cluster's secret. Surrounding white space is ignored.");
+    static final Key<Optional<String>> ACCEPTED = Key.password(
+            "cluster.accepted.secret",
+            "any text, 16 characters or more",
+            "A second secret that the node accepts while cluster.secret changes: first the new one, and then the old one.");
+    static final Key<Optional<String>> ACCEPTED_FILE = Key.optional(
+            "cluster.accepted.secret.file",
+            "a file",
+            "File with the value of cluster.accepted.secret. Surrounding white space is ignored.");
     static final Key<String> TLS = Key.choice(
             "cluster.tls",
             "auto",
@@ -211,6 +223,8 @@ public record ClusterConfig(
             BEGIN_NODES,
             SECRET,
             SECRET_FILE,
+            ACCEPTED,
+            ACCEPTED_FILE,
             TLS,
             VOTERS,
             NODE_TIMEOUT,
@@ -256,7 +270,7 @@ public record ClusterConfig(
         List<PeerAddress> bootstrap = new ArrayList<>();
         settings.get(BOOTSTRAP)
                 .forEach(text -> address(BOOTSTRAP.name(), text, settings).ifPresent(bootstrap::add));
-        String secret = secret(settings);
+        String secret = secret(settings, SECRET, SECRET_FILE);
         if (listener.isEmpty() && isAlone(bootstrap)) {
             settings.warning(BOOTSTRAP.name()
                     + " does nothing: it names one node on this machine, and cluster.listener is not set, so the"
@@ -275,7 +289,7 @@ public record ClusterConfig(
             settings.problem("cluster.listener binds every interface, and this machine's name leads to none of them:"
                     + " cluster.advertised.host must say where this node is");
         }
-        return of(settings, listener, advertised, bootstrap, secret);
+        return of(settings, listener, advertised, bootstrap, secret, "");
     }
 
     /** Derives the cluster settings from Kafka's quorum keys. */
@@ -285,10 +299,9 @@ public record ClusterConfig(
             settings.problem(KafkaVoters.VOTERS.name() + ": node.id " + settings.get(NodeConfig.ID) + " is not among "
                     + voters.nodes().keySet() + ". Every node of Tailrace is broker and controller: name all of them");
         }
-        String secret = secret(settings);
+        String secret = secret(settings, SECRET, SECRET_FILE);
         boolean bindsOwnHost = false;
         if (secret.isEmpty()) {
-            secret = voters.secret();
             // Without a secret, these ports must not reach further than a listener without a login does.
             List<ListenerAddress> open = listeners.stream()
                     .filter(it -> LoginTerms.of(settings, it).admitsAnonymous())
@@ -306,15 +319,19 @@ public record ClusterConfig(
         Optional<PeerAddress> bound = bindsOwnHost
                 ? own
                 : own.map(it -> LOOPBACK.contains(it.host()) ? it : new PeerAddress("0.0.0.0", it.port()));
-        return of(settings, bound, own, List.copyOf(voters.nodes().values()), secret);
+        return of(settings, bound, own, List.copyOf(voters.nodes().values()), secret, voters.secret());
     }
 
+    /** @param defaultSecret is used if {@code secret} is empty */
     private static ClusterConfig of(
             Settings settings,
             Optional<PeerAddress> listener,
             Optional<PeerAddress> advertised,
             List<PeerAddress> bootstrap,
-            String secret) {
+            String secret,
+            String defaultSecret) {
+        Optional<String> emptyFile = settings.get(SECRET_FILE).filter(any -> secret.isEmpty());
+        emptyFile.ifPresent(it -> settings.warning(describeEmptyFile(it)));
         Timeouts timeouts = new Timeouts(settings.get(NODE_TIMEOUT));
         long heartbeatMs = settings.get(HEARTBEAT);
         if (settings.get(SESSION) < 2 * heartbeatMs) {
@@ -327,7 +344,9 @@ public record ClusterConfig(
                 advertised,
                 bootstrap,
                 settings.get(BEGIN_NODES),
-                secret,
+                secret.isEmpty() ? defaultSecret : secret,
+                acceptedSecret(settings, secret, listener.isPresent()),
+                emptyFile,
                 new Tls(tls(settings), TlsConfig.engine(settings, NODES), TlsConfig.ownStores(settings, NODES)),
                 settings.get(VOTERS),
                 heartbeatMs,
@@ -387,15 +406,39 @@ public record ClusterConfig(
         }
     }
 
-    private static String secret(Settings settings) {
-        Optional<String> file = settings.get(SECRET_FILE);
+    /** Returns the message for a {@code cluster.secret.file} without a secret. */
+    public static String describeEmptyFile(String file) {
+        return SECRET_FILE.name() + ": " + file + " is empty, so the node has no secret. Write one into it, such as"
+                + " the output of: openssl rand -hex 24";
+    }
+
+    /** A single node may have had a short secret, which it must be able to replace. */
+    private static Optional<String> acceptedSecret(Settings settings, String own, boolean isClustered) {
+        if (settings.get(ACCEPTED).isEmpty() && settings.get(ACCEPTED_FILE).isEmpty()) {
+            return Optional.empty();
+        }
+        String accepted = secret(settings, ACCEPTED, ACCEPTED_FILE);
+        if (own.isEmpty()) {
+            settings.problem(ACCEPTED.name() + " needs cluster.secret (or cluster.secret.file)");
+        } else if (accepted.length() < (isClustered ? MIN_SECRET_LENGTH : 1)) {
+            settings.problem(ACCEPTED.name() + " (or " + ACCEPTED_FILE.name() + ") must be " + ACCEPTED.allowed());
+        } else if (accepted.equals(own)) {
+            settings.warning(ACCEPTED.name() + " does nothing, because it equals cluster.secret");
+        } else {
+            return Optional.of(accepted);
+        }
+        return Optional.empty();
+    }
+
+    private static String secret(Settings settings, Key<Optional<String>> textKey, Key<Optional<String>> fileKey) {
+        Optional<String> file = settings.get(fileKey);
         if (file.isEmpty()) {
-            return settings.get(SECRET).orElse("");
+            return settings.get(textKey).orElse("");
         }
         try {
             return TextFile.read(Path.of(file.get())).text().strip();
         } catch (IOException unreadable) {
-            settings.problem("cluster.secret.file: " + file.get() + " cannot be read: " + unreadable.getMessage());
+            settings.problem(fileKey.name() + ": " + file.get() + " cannot be read: " + unreadable.getMessage());
             return "";
         }
     }
@@ -409,7 +452,7 @@ public record ClusterConfig(
         return new Timeouts(liveness.nodeTimeoutMs());
     }
 
-    /** Omits the secret. */
+    /** Omits the secrets. */
     @Override
     public String toString() {
         return "ClusterConfig[listener=" + listener + ", advertised=" + advertised + ", bootstrap=" + bootstrap + "]";

@@ -325,6 +325,21 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void readsAndChecksTheAcceptedSecret() throws IOException {
+        Map<String, String> settings = new HashMap<>();
+        settings.put(
+                "cluster.accepted.secret.file", file("\uFEFFtwo\nlines\r\n").toString());
+        assertThatThrownBy(() -> BrokerConfig.of(settings)).hasMessageContaining("needs cluster.secret");
+
+        settings.put("cluster.secret", "sixteen or more characters");
+        assertThat(BrokerConfig.of(settings).cluster().acceptedSecret()).contains("two\nlines");
+
+        settings.put("cluster.listener", "127.0.0.1:19192");
+        assertThatThrownBy(() -> BrokerConfig.of(settings))
+                .hasMessageContainingAll("cluster.accepted.secret", "16 characters");
+    }
+
+    @Test
     void saysThatQuotesArePartOfAValue() {
         assertThatThrownBy(() -> BrokerConfig.of(Map.of("node.id", "\"3\"")))
                 .hasMessageContaining("must be a whole number, -1 or more (without quotes)");

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Encrypts the secrets among a mirror's settings, because the metadata log keeps them. It uses AES-256-GCM with a key from {@code cluster.secret}.
  *
  * <p>The nonce is a keyed hash of the value. So the same command stores the same settings, and does not restart the mirror. The key is
- * derived slowly, so {@link #seal} and {@link #open} must not run on an event loop.
+ * derived slowly, so {@link #seal}, {@link #reseal} and {@link #open} must not run on an event loop.
  */
 final class LoginSeal {
     private static final Pattern SECRET = Pattern.compile("client\\..*\\.(jaas\\.config|password|secret|key)");
@@ -29,11 +30,18 @@ final class LoginSeal {
     private static final int TAG_BITS = 128;
 
     private final String secret;
+    private final Optional<LoginSeal> accepted;
     private @Nullable StoreKey key;
 
     /** @param secret the value of {@code cluster.secret}; empty if it is not set */
     LoginSeal(String secret) {
+        this(secret, Optional.empty());
+    }
+
+    /** @param accepted a further secret with which values may have been encrypted */
+    LoginSeal(String secret, Optional<String> accepted) {
         this.secret = secret;
+        this.accepted = accepted.map(LoginSeal::new);
     }
 
     static boolean hasSecrets(MirrorSettings settings) {
@@ -42,6 +50,20 @@ final class LoginSeal {
 
     boolean canSeal() {
         return !secret.isEmpty();
+    }
+
+    boolean hasAcceptedSecret() {
+        return accepted.isPresent();
+    }
+
+    /** Returns the settings with the node's own secret in place of the accepted one. All other values stay. */
+    MirrorSettings reseal(MirrorSettings settings) {
+        Map<String, String> values = new HashMap<>(settings.values());
+        values.replaceAll((key, value) -> accepted.filter(any -> key.startsWith(SEALED))
+                .flatMap(it -> it.tryDecrypt(value))
+                .map(this::encrypt)
+                .orElse(value));
+        return new MirrorSettings(values);
     }
 
     MirrorSettings seal(MirrorSettings settings) {
@@ -80,13 +102,20 @@ final class LoginSeal {
     }
 
     private String decrypt(String value) {
+        return tryDecrypt(value)
+                .or(() -> accepted.flatMap(it -> it.tryDecrypt(value)))
+                .orElseThrow(
+                        () -> new MirrorException(
+                                "The login was stored with another cluster.secret. Run tailrace mirror again, with all options."));
+    }
+
+    private Optional<String> tryDecrypt(String value) {
         try {
             byte[] bytes = Base64.getDecoder().decode(value);
             Cipher cipher = cipher(Cipher.DECRYPT_MODE, Arrays.copyOf(bytes, NONCE_BYTES));
-            return new String(cipher.doFinal(bytes, NONCE_BYTES, bytes.length - NONCE_BYTES), UTF_8);
+            return Optional.of(new String(cipher.doFinal(bytes, NONCE_BYTES, bytes.length - NONCE_BYTES), UTF_8));
         } catch (GeneralSecurityException | IllegalArgumentException otherSecret) {
-            throw new MirrorException(
-                    "The login was stored with another cluster.secret. Run tailrace mirror again, with all options.");
+            return Optional.empty();
         }
     }
 

@@ -38,6 +38,7 @@ final class MirrorCommands {
     private final OwnCluster own;
     private final Supplier<Optional<MirrorRounds>> mirror;
     private Future<?> last = Future.succeededFuture();
+    private int runningCommands;
 
     /** @param mirror returns the mirror that the newest image defines */
     MirrorCommands(Vertx vertx, OwnCluster own, Supplier<Optional<MirrorRounds>> mirror) {
@@ -49,8 +50,32 @@ final class MirrorCommands {
     /** Starts a periodic round of copying, unless a round or a command is already running. */
     void round() {
         if (last.isComplete() && own.isController()) {
+            queue(this::reseal)
+                    .onFailure(it -> LOG.warn(
+                            "mirror: the login is not yet stored with the new cluster.secret: {}", it.toString()));
             queueRound().onFailure(bug -> LOG.error("a round of the mirror failed", bug));
         }
+    }
+
+    /** Stores the source's login with this node's secret, so that it stays readable when the accepted one is removed. */
+    private Future<Void> reseal() {
+        Optional<MirrorSettings> stored = MirrorSettings.of(own.image());
+        if (stored.isEmpty() || !own.seal().hasAcceptedSecret()) {
+            return Future.succeededFuture();
+        }
+        return vertx.executeBlocking(() -> own.seal().reseal(stored.get()), false)
+                .compose(resealed -> {
+                    // The old settings must not overwrite those of a command, which need not wait for this.
+                    if (resealed.equals(stored.get())
+                            || runningCommands > 0
+                            || !own.isController()
+                            || !stored.equals(MirrorSettings.of(own.image()))) {
+                        return Future.succeededFuture();
+                    }
+                    return own.change(new MirrorChange.Define(resealed.values()))
+                            .onSuccess(done ->
+                                    LOG.info("mirror: the login is now stored with this node's cluster.secret"));
+                });
     }
 
     private Future<Void> queueRound() {
@@ -85,6 +110,8 @@ final class MirrorCommands {
                     case MirrorCommand.Back it -> back(it.sourceEnds());
                     case MirrorCommand.Stop it -> stop(it.deletesCopies());
                 };
+        runningCommands++;
+        done.onComplete(ended -> runningCommands--);
         return command instanceof MirrorCommand.Switch it && it.isDryRun()
                 ? done
                 : done.onSuccess(report -> LOG.info("mirror: {}", String.join(" ", report)));

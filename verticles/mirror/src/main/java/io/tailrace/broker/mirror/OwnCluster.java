@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -46,15 +47,19 @@ public final class OwnCluster implements MirrorSide {
     private final CoordinatorTopics coordinators;
     private final LoginSeal seal;
 
-    /** @param secret the secret that all nodes share; empty if there is none */
+    /**
+     * @param secret the secret that all nodes share; empty if there is none
+     * @param acceptedSecret a further one, while that secret changes
+     */
     public OwnCluster(
             NodeProperties node,
             MetadataView metadata,
             ControllerClient controller,
             NodeApis nodes,
             CoordinatorTopics coordinators,
-            String secret) {
-        this.seal = new LoginSeal(secret);
+            String secret,
+            Optional<String> acceptedSecret) {
+        this.seal = new LoginSeal(secret, acceptedSecret);
         this.node = node;
         this.metadata = metadata;
         this.controller = controller;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class LoginSealTest {
@@ -22,6 +24,18 @@ final class LoginSealTest {
         assertThat(sealed).isEqualTo(seal.seal(plain));
         assertThat(sealed.values().toString()).contains("old:9092").doesNotContain("hidden ");
         assertThat(seal.open(sealed).values()).containsAllEntriesOf(plain.values());
+    }
+
+    @Test
+    @Tag("slow")
+    void aLoginOutlivesARotationOfTheSecret() {
+        LoginSeal rotating = new LoginSeal("the next secret", Optional.of("the secret of a cluster"));
+        MirrorSettings old = seal.seal(plain);
+        assertThat(rotating.open(old).values()).containsAllEntriesOf(plain.values());
+
+        MirrorSettings resealed = rotating.reseal(old);
+        assertThat(resealed).isEqualTo(rotating.seal(plain)).isEqualTo(rotating.reseal(resealed));
+        assertThatThrownBy(() -> seal.open(resealed)).hasMessageContaining("another cluster.secret");
     }
 
     @Test

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ConnectTimeoutException;
+import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.NodeTls.Mode;
+import io.tailrace.protocol.tls.TlsStores;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -20,6 +22,8 @@ import java.net.NoRouteToHostException;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Two cluster ports on loopback. */
 @Tag("cluster")
@@ -143,6 +148,53 @@ class PeerVerticleTest {
         assertThatThrownBy(() -> await(stranger.call(address, 0, Buffer.buffer("x"), TIMEOUT_MS)))
                 .hasMessageContaining("refuses this node");
         assertThat(reached[0]).isFalse();
+    }
+
+    /** The steps of a rotation. A node connects to those of the same and of the neighbouring steps, and reports all others. */
+    @ParameterizedTest
+    @EnumSource(Mode.class)
+    void nodesConnectIfEachAcceptsTheSecretOfTheOther(Mode mode) throws Exception {
+        List<PeerVerticle> nodes = new ArrayList<>();
+        List<PeerAddress> addresses = new ArrayList<>();
+        for (List<String> secrets :
+                List.of(List.of("old"), List.of("old", "new"), List.of("new", "old"), List.of("new"))) {
+            Optional<String> accepted = secrets.stream().skip(1).findFirst();
+            addresses.add(freeAddress());
+            PeerVerticle node = new PeerVerticle(
+                    addresses.getLast(),
+                    new PeerSecret(secrets.getFirst(), accepted),
+                    NodeTls.of(secrets.getFirst(), accepted, mode, TlsEngine.AUTO, TlsStores.of(Map.of())));
+            node.serve(0, Future::succeededFuture);
+            node.serveStreams(1, socket -> {});
+            await(vertx.deployVerticle(node));
+            nodes.add(node);
+        }
+        for (int from = 0; from < nodes.size(); from++) {
+            for (int to = 0; to < nodes.size(); to++) {
+                PeerVerticle node = nodes.get(from);
+                PeerAddress other = addresses.get(to);
+                if (Math.abs(from - to) > 1) {
+                    assertMismatch(node, other);
+                    continue;
+                }
+                assertThat(await(node.call(other, 0, Buffer.buffer("x"), TIMEOUT_MS)))
+                        .hasToString("x");
+                assertThat(await(node.open(other, 1, new AdaptiveRecvByteBufAllocator(), TIMEOUT_MS))
+                                .isSsl())
+                        .isEqualTo(mode != Mode.OFF);
+                assertThat(node.mismatches()).noneMatch(it -> it.contains(other + " "));
+            }
+        }
+    }
+
+    private static void assertMismatch(PeerVerticle node, PeerAddress other) {
+        int calls = 0;
+        while (!node.mismatches().toString().contains(other + " ")) {
+            assertThat(++calls).as("calls without a report").isLessThan(10);
+            assertThatThrownBy(() -> await(node.call(other, 0, Buffer.buffer("x"), TIMEOUT_MS)))
+                    .hasMessageContaining("refuses this node");
+        }
+        assertThat(calls).isGreaterThanOrEqualTo(SecretMismatches.MIN_FAILURES);
     }
 
     /** As between releases of which one cannot encrypt, and as during a change of the setting. */

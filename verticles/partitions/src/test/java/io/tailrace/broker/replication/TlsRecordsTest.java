@@ -19,6 +19,7 @@ import io.tailrace.support.TlsEngines;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -62,7 +63,9 @@ final class TlsRecordsTest {
 
     private static NodeTls tls(TlsEngine engine) {
         return TLS.computeIfAbsent(
-                engine, it -> NodeTls.of("a secret of the test", NodeTls.Mode.AUTO, it, TlsStores.of(Map.of())));
+                engine,
+                it -> NodeTls.of(
+                        "a secret of the test", Optional.empty(), NodeTls.Mode.AUTO, it, TlsStores.of(Map.of())));
     }
 
     @BeforeEach

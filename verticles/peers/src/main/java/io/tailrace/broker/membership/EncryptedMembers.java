@@ -120,21 +120,22 @@ final class EncryptedMembers extends MemberContext {
         }
     }
 
-    private static void refuseUnlessProved(Channel channel, MemberTlsTunnel tunnel) {
+    private void refuseUnlessProved(Channel channel, MemberTlsTunnel tunnel) {
         if (!channel.isClosed() && !tunnel.isProved()) {
             refuse(channel, "it does not prove in time that it is a node");
             close(channel);
         }
     }
 
-    private static void refuse(Channel channel, SSLException failure) {
+    private void refuse(Channel channel, SSLException failure) {
         if (!NodeTls.isHangUp(failure)) {
             refuse(channel, "it does not prove that it is a node: " + TlsContext.describe(failure));
         }
     }
 
-    private static void refuse(Channel channel, String why) {
-        LOG.warn("refused {} at the membership port: {}", channel.remoteSocketAddress(), why);
+    private void refuse(Channel channel, String why) {
+        LOG.atLevel(tls.refusalLevel())
+                .log("refused {} at the membership port: {}", channel.remoteSocketAddress(), why);
     }
 
     private static void close(Channel channel) {
@@ -145,7 +146,7 @@ final class EncryptedMembers extends MemberContext {
         }
     }
 
-    private static final class Writing extends OutboundHandler<ByteBuffer, ByteBuffer> {
+    private final class Writing extends OutboundHandler<ByteBuffer, ByteBuffer> {
 
         private final MemberTlsTunnel tunnel;
 

@@ -6,7 +6,8 @@ import java.util.List;
 /**
  * The membership settings of a node.
  *
- * @param clusterName derived from the cluster's secret
+ * @param clusterName derived from the cluster's secret. While that changes, the members form two groups, and greetings
+ *     connect the nodes of both
  * @param host the host to bind; a name is resolved once
  * @param publicHost the host that other members connect to
  * @param members the {@code host:port} of all configured members, with or without this node

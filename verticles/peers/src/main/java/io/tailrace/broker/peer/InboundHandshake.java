@@ -89,7 +89,7 @@ final class InboundHandshake {
         vertx.cancelTimer(handshake);
         byte[] clientNonce = frame.getBytes(0, Math.min(frame.length(), PeerSecret.NONCE_BYTES));
         byte[] proof = frame.getBytes(clientNonce.length, frame.length());
-        if (!PeerSecret.same(secret.proofOfClient(nonce, clientNonce), proof)) {
+        if (!secret.accepts(proof, it -> it.proofOfClient(nonce, clientNonce))) {
             refuse("it does not know the cluster's secret");
             return;
         }
@@ -101,7 +101,7 @@ final class InboundHandshake {
     private void refuse(String why) {
         if (!refused) {
             refused = true;
-            LOG.warn("refused {}: {}", socket.remoteAddress(), why);
+            LOG.atLevel(tls.refusalLevel()).log("refused {}: {}", socket.remoteAddress(), why);
         }
         PeerVerticle.close(socket);
     }

@@ -6,6 +6,7 @@ import io.tailrace.broker.trust.NodeTls;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +50,22 @@ final class OutboundHandshake {
             asksForTls = false;
             return frame.equals(PeerFrames.ENCRYPT) ? encrypt(theirs) : State.INVALID;
         }
-        return PeerSecret.same(secret.proofOfServer(theirs, nonce), frame.getBytes()) ? State.DONE : State.WRONG_SECRET;
+        return secret.accepts(frame.getBytes(), it -> it.proofOfServer(theirs, nonce))
+                ? State.DONE
+                : State.WRONG_SECRET;
+    }
+
+    /** Returns what can explain that the handshake has ended early, or empty if the peer has not greeted as a node. */
+    Optional<String> mismatch() {
+        byte[] theirs = serverNonce;
+        if (theirs == null) {
+            return Optional.empty();
+        }
+        if (secret.speaksTls(theirs)) {
+            return Optional.of("does not accept this node's cluster.secret, or "
+                    + (tls.isOn() ? "one of the two does not trust the other's certificate" : "requires TLS"));
+        }
+        return Optional.of("has another cluster.secret" + (tls.isRequired() ? ", or cluster.tls=off" : ""));
     }
 
     private State greeted(Buffer frame) {
@@ -64,7 +80,8 @@ final class OutboundHandshake {
             asksForTls = true;
             PeerVerticle.send(socket, PeerFrames.ENCRYPT);
         } else if (tls.isRequired()) {
-            LOG.warn("{} does not encrypt, or does not know the cluster's secret", socket.remoteAddress());
+            LOG.atLevel(tls.refusalLevel())
+                    .log("{} does not encrypt, or does not know the cluster's secret", socket.remoteAddress());
             PeerVerticle.close(socket);
         } else {
             prove(theirs);
@@ -77,10 +94,11 @@ final class OutboundHandshake {
         ClientSSLOptions options = new ClientSSLOptions().setHostnameVerificationAlgorithm("");
         socket.upgradeToSsl(options).onSuccess(encrypted -> prove(theirs)).onFailure(failure -> {
             if (!NodeTls.isHangUp(failure)) {
-                LOG.warn(
-                        "{} does not prove that it is a node: {}",
-                        socket.remoteAddress(),
-                        TlsContext.describe(failure));
+                LOG.atLevel(tls.refusalLevel())
+                        .log(
+                                "{} does not prove that it is a node: {}",
+                                socket.remoteAddress(),
+                                TlsContext.describe(failure));
             }
             PeerVerticle.close(socket);
         });

@@ -7,6 +7,8 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.Function;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -15,6 +17,8 @@ import javax.crypto.spec.SecretKeySpec;
  * other's random number with an HMAC-SHA256 over both numbers and its own role (RFC 2104).
  *
  * <p>It authenticates the peer when a connection is made. {@link io.tailrace.broker.trust.NodeTls} encrypts what follows.
+ *
+ * <p>A node proves only its own secret, but may accept a second one. Two nodes connect if each accepts the secret of the other.
  */
 public final class PeerSecret {
 
@@ -26,9 +30,15 @@ public final class PeerSecret {
     private static final String ALGORITHM = "HmacSHA256";
 
     private final SecretKeySpec key;
+    private final Optional<PeerSecret> accepted;
     private final SecureRandom random = new SecureRandom();
 
     public PeerSecret(String secret) {
+        this(secret, Optional.empty());
+    }
+
+    public PeerSecret(String secret, Optional<String> accepted) {
+        this.accepted = accepted.map(PeerSecret::new);
         this.key = new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), ALGORITHM);
     }
 
@@ -49,7 +59,7 @@ public final class PeerSecret {
     }
 
     boolean speaksTls(byte[] nonce) {
-        return MessageDigest.isEqual(markOfTls(nonce), Arrays.copyOfRange(nonce, RANDOM_BYTES, NONCE_BYTES));
+        return accepts(Arrays.copyOfRange(nonce, RANDOM_BYTES, NONCE_BYTES), it -> it.markOfTls(nonce));
     }
 
     private byte[] markOfTls(byte[] nonce) {
@@ -67,9 +77,10 @@ public final class PeerSecret {
         return hmac("tailrace peer server", serverNonce, clientNonce);
     }
 
-    /** Compares two proofs in constant time. */
-    static boolean same(byte[] expected, byte[] received) {
-        return MessageDigest.isEqual(expected, received);
+    /** Returns true if either secret gives the received proof. It compares in constant time. */
+    boolean accepts(byte[] received, Function<PeerSecret, byte[]> proof) {
+        return MessageDigest.isEqual(proof.apply(this), received)
+                || accepted.filter(it -> it.accepts(received, proof)).isPresent();
     }
 
     /** A name derived from the secret, for components that accept only a name. */

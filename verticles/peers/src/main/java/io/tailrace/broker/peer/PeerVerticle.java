@@ -5,6 +5,8 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
 import io.tailrace.broker.trust.NodeTls;
+import io.tailrace.protocol.health.ProblemCode;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -89,6 +91,7 @@ public final class PeerVerticle extends VerticleBase {
     private final Map<Integer, Function<Buffer, Future<Buffer>>> served = new ConcurrentHashMap<>();
     private final Map<Integer, BiConsumer<NetSocket, Buffer>> streams = new ConcurrentHashMap<>();
     private final Map<PeerAddress, Link> links = new HashMap<>();
+    private final SecretMismatches mismatches = new SecretMismatches();
     private @Nullable NetServer server;
     private volatile @Nullable NetClient client;
     private volatile Consumer<PeerAddress> onLeft = nobody -> {};
@@ -202,6 +205,11 @@ public final class PeerVerticle extends VerticleBase {
     /** Returns the event loop of all incoming connections. Call this after the start. */
     public EventLoop eventLoop() {
         return ((ContextInternal) context).nettyEventLoop();
+    }
+
+    /** Returns a message if this node and others do not accept each other. Thread-safe. */
+    public List<String> mismatches() {
+        return mismatches.problems(SteadyClock.nowMs());
     }
 
     /** Refuses further streams of this kind. */
@@ -386,13 +394,15 @@ public final class PeerVerticle extends VerticleBase {
                 return;
             }
             dialling = true;
-            dialler.connect(to.port(), to.host())
-                    .onSuccess(this::connected)
-                    .onFailure(failure -> broken("cannot reach " + to + ": " + failure.getMessage(), failure));
+            dialler.connect(to.port(), to.host()).onSuccess(this::connected).onFailure(failure -> {
+                mismatches.clear(to);
+                broken("cannot reach " + to + ": " + failure.getMessage(), failure);
+            });
         }
 
         private void connected(NetSocket made) {
             socket = made;
+            long startMs = SteadyClock.nowMs();
             long handshake = vertx.setTimer(
                     NodeTls.HANDSHAKE_TIMEOUT_MS, any -> broken(to + " does not finish the handshake in time", null));
             OutboundHandshake introduction = new OutboundHandshake(secret, tls, made);
@@ -409,6 +419,7 @@ public final class PeerVerticle extends VerticleBase {
                     case IN_PROGRESS -> {}
                     case DONE -> {
                         vertx.cancelTimer(handshake);
+                        mismatches.clear(to);
                         open = true;
                         dialling = false;
                         frames[0].trusted();
@@ -417,7 +428,7 @@ public final class PeerVerticle extends VerticleBase {
                     }
                     case INVALID -> close(made);
                     case WRONG_SECRET -> {
-                        LOG.warn("{} does not know the cluster's secret", to);
+                        LOG.atLevel(tls.refusalLevel()).log("{} does not know the cluster's secret", to);
                         close(made);
                     }
                 }
@@ -428,6 +439,10 @@ public final class PeerVerticle extends VerticleBase {
                 vertx.cancelTimer(handshake);
                 if (socket == made) {
                     boolean wasOpen = open;
+                    // A late end may be the other node's timeout, which says nothing about the secret.
+                    if (!wasOpen && SteadyClock.nowMs() - startMs < NodeTls.HANDSHAKE_TIMEOUT_MS / 2) {
+                        introduction.mismatch().ifPresent(this::refused);
+                    }
                     broken(
                             wasOpen
                                     ? to + " has closed the connection"
@@ -438,6 +453,19 @@ public final class PeerVerticle extends VerticleBase {
                     }
                 }
             });
+        }
+
+        /** A node that cannot join has no status yet, so its log must name the cause too. */
+        private void refused(String cause) {
+            if (mismatches.failed(to, cause, SteadyClock.nowMs())) {
+                ProblemCode code = ProblemCode.SECRET_MISMATCH;
+                LOG.warn(
+                        "{}: the node at {} {}. {}",
+                        code.code(),
+                        to,
+                        cause,
+                        code.inCluster(cause).remedy());
+            }
         }
 
         private void write(Buffer frame) {

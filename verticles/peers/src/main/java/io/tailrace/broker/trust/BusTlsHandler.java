@@ -97,7 +97,8 @@ final class BusTlsHandler extends ByteToMessageDecoder {
         }
     }
 
-    private static void refused(ChannelHandlerContext channel, String why) {
-        LOG.warn("refused {} at the event bus: {}", channel.channel().remoteAddress(), why);
+    private void refused(ChannelHandlerContext channel, String why) {
+        LOG.atLevel(tls.refusalLevel())
+                .log("refused {} at the event bus: {}", channel.channel().remoteAddress(), why);
     }
 }

@@ -4,6 +4,7 @@ package io.tailrace.broker.trust;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -16,15 +17,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class KnownNodes extends X509ExtendedTrustManager {
 
-    private final KeyProof proof;
+    private final List<KeyProof> proofs;
     private final Optional<X509TrustManager> vouched;
 
     /**
+     * @param proofs one for each secret that this node accepts
      * @param vouched the operator's trust manager, for certificates that are not derived from the secret; empty if none
      *     is configured
      */
-    KnownNodes(KeyProof proof, Optional<X509TrustManager> vouched) {
-        this.proof = proof;
+    KnownNodes(List<KeyProof> proofs, Optional<X509TrustManager> vouched) {
+        this.proofs = proofs;
         this.vouched = vouched;
     }
 
@@ -33,7 +35,7 @@ final class KnownNodes extends X509ExtendedTrustManager {
      * in Kafka.
      */
     private void check(X509Certificate[] chain, String authType) throws CertificateException {
-        if (chain.length > 0 && NodeCertificate.isProved(chain[0], proof)) {
+        if (chain.length > 0 && proofs.stream().anyMatch(it -> NodeCertificate.isProved(chain[0], it))) {
             return;
         }
         X509TrustManager operators = vouched.orElseThrow(

@@ -6,11 +6,13 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslClosedEngineException;
 import io.netty.handler.ssl.util.KeyManagerFactoryWrapper;
 import io.netty.handler.ssl.util.TrustManagerFactoryWrapper;
+import io.tailrace.broker.net.LogLimiter;
 import io.tailrace.broker.tls.BoringSsl;
 import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.broker.tls.TlsEngine;
 import io.tailrace.broker.tls.TlsSettings;
 import io.tailrace.broker.tls.TrialHandshake;
+import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.protocol.tls.TlsStores;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
@@ -26,6 +28,7 @@ import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
 
 /**
  * The TLS settings for connections between nodes, and the certificates that count as those of a node. Both sides of a connection
@@ -55,17 +58,23 @@ public final class NodeTls {
     private static final List<String> CANCELLED_TEXTS =
             List.of("user_canceled", "BAD_PACKET_LENGTH", "AEAD cipher fragment (2)");
 
+    private static final int REFUSALS_PER_MINUTE = 30;
+
     private final Mode mode;
+    private final LogLimiter refusals = new LogLimiter(REFUSALS_PER_MINUTE, 60_000);
 
     /** Null if TLS is off. */
     private final @Nullable Contexts contexts;
 
-    private record Contexts(KeyProof proof, TlsContext client, TlsContext server) {
+    private record Contexts(List<KeyProof> proofs, TlsContext client, TlsContext server) {
         /** Creates the contexts of both ends, and tests them by a handshake. */
         static Contexts create(
-                KeyProof proof, TlsEngine engine, KeyManagerFactory keys, Optional<TrustManagerFactory> vouched) {
+                List<KeyProof> proofs,
+                TlsEngine engine,
+                KeyManagerFactory keys,
+                Optional<TrustManagerFactory> vouched) {
             KnownNodes trusted = new KnownNodes(
-                    proof, vouched.map(factory -> first(X509TrustManager.class, factory.getTrustManagers())));
+                    proofs, vouched.map(factory -> first(X509TrustManager.class, factory.getTrustManagers())));
             TlsSettings settings = new TlsSettings(
                     engine,
                     keys,
@@ -85,7 +94,7 @@ public final class NodeTls {
                         "this node does not believe its own certificate, or cannot encrypt: " + TlsContext.describe(e),
                         e);
             }
-            return new Contexts(proof, client, server);
+            return new Contexts(proofs, client, server);
         }
     }
 
@@ -96,23 +105,26 @@ public final class NodeTls {
 
     /** Returns settings with a newly generated certificate, which is tested by a handshake. */
     public static NodeTls of(String secret, Mode mode) {
-        return of(secret, mode, TlsEngine.AUTO, TlsStores.of(Map.of()));
+        return of(secret, Optional.empty(), mode, TlsEngine.AUTO, TlsStores.of(Map.of()));
     }
 
     /**
      * Returns settings that also use the operator's certificates.
      *
+     * @param accepted a further secret that the certificates of other nodes may prove
      * @param own its key replaces the generated one, and its trust store is used in addition to the secret
      * @throws IllegalStateException if the node would not trust its own certificate, or cannot use the engine
      */
-    public static NodeTls of(String secret, Mode mode, TlsEngine engine, TlsStores own) {
+    public static NodeTls of(String secret, Optional<String> accepted, Mode mode, TlsEngine engine, TlsStores own) {
         if (mode == Mode.OFF) {
             return new NodeTls(mode, null);
         }
         KeyProof proof = new KeyProof(secret);
         KeyManagerFactory keys =
                 own.keys().orElseGet(() -> new KeyManagerFactoryWrapper(new OwnKey(NodeCertificate.make(proof))));
-        Contexts contexts = Contexts.create(proof, engine, keys, own.trusted());
+        List<KeyProof> proofs =
+                accepted.map(it -> List.of(proof, new KeyProof(it))).orElse(List.of(proof));
+        Contexts contexts = Contexts.create(proofs, engine, keys, own.trusted());
         contexts.server().logEngine();
         return new NodeTls(mode, contexts);
     }
@@ -129,7 +141,7 @@ public final class NodeTls {
         }
         TlsSettings old = contexts.server().settings();
         TlsSettings tested = Contexts.create(
-                        contexts.proof(), old.engine(), own.keys().orElse(old.keys()), own.trusted())
+                        contexts.proofs(), old.engine(), own.keys().orElse(old.keys()), own.trusted())
                 .server()
                 .settings();
         contexts.client().renew(tested);
@@ -142,6 +154,13 @@ public final class NodeTls {
                 .map(type::cast)
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("this JVM has no " + type.getSimpleName()));
+    }
+
+    /** Returns the level of the next line about a failed handshake. A refused node retries many times a second. */
+    public Level refusalLevel() {
+        synchronized (refusals) {
+            return refusals.allows(SteadyClock.nowMs()) ? Level.WARN : Level.DEBUG;
+        }
     }
 
     public boolean isOn() {

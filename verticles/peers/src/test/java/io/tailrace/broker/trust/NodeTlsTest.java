@@ -16,6 +16,7 @@ import io.tailrace.support.TlsEngines;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -84,7 +85,8 @@ final class NodeTlsTest {
 
     private static NodeTls node(TlsEngine engine, String secret) {
         return NODES.computeIfAbsent(
-                engine + secret, any -> NodeTls.of(secret, NodeTls.Mode.REQUIRED, engine, TlsStores.of(Map.of())));
+                engine + secret,
+                any -> NodeTls.of(secret, Optional.empty(), NodeTls.Mode.REQUIRED, engine, TlsStores.of(Map.of())));
     }
 
     private final class End {

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
@@ -63,6 +64,14 @@ public interface Access {
     /** Like {@link #sign}, but the signature also survives the restart of a node without {@code cluster.secret}. */
     default Optional<byte[]> signDurably(String user, byte[] text) {
         return sign(user, text);
+    }
+
+    /**
+     * Tests the signature that {@link #sign} would give with {@code cluster.accepted.secret}. Returns false if the node has
+     * no such secret.
+     */
+    default boolean matchesAcceptedSecret(String user, byte[] text, Predicate<byte[]> isRight) {
+        return false;
     }
 
     /**

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
@@ -204,9 +205,12 @@ public record Token(
             String said = sealed.substring(0, dot);
             Token token = read(new JsonObject(new String(bytes(said), UTF_8)));
             byte[] seal = bytes(sealed.substring(dot + 1));
-            return access.sign(token.maker, said.getBytes(US_ASCII))
-                    .filter(right -> MessageDigest.isEqual(right, seal))
-                    .map(right -> token);
+            byte[] signed = said.getBytes(US_ASCII);
+            Predicate<byte[]> isRight = right -> MessageDigest.isEqual(right, seal);
+            return access.sign(token.maker, signed).filter(isRight).isPresent()
+                            || access.matchesAcceptedSecret(token.maker, signed, isRight)
+                    ? Optional.of(token)
+                    : Optional.empty();
         } catch (DecodeException | ClassCastException | NullPointerException | IllegalArgumentException garbled) {
             return Optional.empty();
         }

@@ -18,6 +18,7 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
@@ -145,9 +146,11 @@ public final class Jwt {
         JsonFields claims = decode(text.substring(text.indexOf('.') + 1, dot));
         String issuer = claims.text("iss");
         byte[] given = text.substring(dot + 1).getBytes(US_ASCII);
-        return signature(text.substring(0, dot), issuer)
-                .filter(right -> MessageDigest.isEqual(right, given))
-                .map(right -> token(issuer, claims, nowMs));
+        Predicate<byte[]> isRight = seal -> MessageDigest.isEqual(signatureWith(seal, text.substring(0, dot)), given);
+        return access.sign(issuer, KEY_LABEL).filter(isRight).isPresent()
+                        || access.matchesAcceptedSecret(issuer, KEY_LABEL, isRight)
+                ? Optional.of(token(issuer, claims, nowMs))
+                : Optional.empty();
     }
 
     private static Token token(String issuer, JsonFields claims, long nowMs) {
@@ -185,8 +188,11 @@ public final class Jwt {
 
     /** Returns the signature in Base64. The seal is fetched each time, so a new password takes effect at once. */
     private Optional<byte[]> signature(String signed, String issuer) {
-        return access.sign(issuer, KEY_LABEL)
-                .map(seal -> BASE64.encode(macOf(seal).doFinal(signed.getBytes(UTF_8))));
+        return access.sign(issuer, KEY_LABEL).map(seal -> signatureWith(seal, signed));
+    }
+
+    private byte[] signatureWith(byte[] seal, String signed) {
+        return BASE64.encode(macOf(seal).doFinal(signed.getBytes(UTF_8)));
     }
 
     private Mac macOf(byte[] seal) {

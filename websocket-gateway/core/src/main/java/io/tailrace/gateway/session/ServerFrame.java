@@ -17,6 +17,7 @@ public sealed interface ServerFrame {
      * The server's response to a client's hello.
      *
      * @param resumed whether the client's publish session was resumed; empty if the client named none
+     * @param producer a new text for the producer that the client has named; its receipts stay valid
      * @param expiresMs the time at which the connection ends unless the client sends a new token; empty if it uses no
      *     token
      * @param nodes addresses of other nodes, which the client can try when this node is down
@@ -29,6 +30,7 @@ public sealed interface ServerFrame {
             int node,
             Limits limits,
             Optional<Boolean> resumed,
+            Optional<String> producer,
             Optional<Long> expiresMs,
             List<String> nodes,
             List<Integer> liveNodes,
@@ -45,11 +47,12 @@ public sealed interface ServerFrame {
                 int node,
                 Limits limits,
                 Optional<Boolean> resumed,
+                Optional<String> producer,
                 Optional<Long> expiresMs,
                 List<String> nodes,
                 List<Integer> liveNodes,
                 String user) {
-            this(connection, node, limits, resumed, expiresMs, nodes, liveNodes, user, FEATURES);
+            this(connection, node, limits, resumed, producer, expiresMs, nodes, liveNodes, user, FEATURES);
         }
     }
 

@@ -121,6 +121,7 @@ public final class ServerFrames {
                 .put("pingMs", limits.pingMs())
                 .end();
         it.resumed().ifPresent(resumed -> welcome.put("resumed", resumed));
+        it.producer().ifPresent(producer -> welcome.put("producer", producer));
         it.expiresMs().ifPresent(expires -> welcome.put("expires", expires)
                 .put("expiresInMs", Math.max(0, expires - System.currentTimeMillis())));
         if (!it.nodes().isEmpty()) {

@@ -7,6 +7,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.session.ClientFrame;
 import java.security.MessageDigest;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Ties the producer id of a publish session to the holder of a token. Ids are easy to guess, and whoever writes with
@@ -29,29 +30,56 @@ final class SignedProducers {
 
     /** Returns false if the session names a producer without the proof that it was given to this client. */
     static boolean verify(ClientFrame.Session named, Visitor visitor) {
-        return named.producerId() < 0
-                || signature(named.producerId(), visitor)
-                        .filter(it -> it.isEmpty()
-                                || MessageDigest.isEqual(
-                                        (it + named.producerId()).getBytes(UTF_8),
-                                        named.producerText().getBytes(UTF_8)))
-                        .isPresent();
+        if (named.producerId() < 0 || !needsSignature(visitor)) {
+            return true;
+        }
+        byte[] claim = claim(named.producerId(), visitor);
+        Predicate<byte[]> isRight = mac -> MessageDigest.isEqual(
+                (zeros(mac) + named.producerId()).getBytes(UTF_8),
+                named.producerText().getBytes(UTF_8));
+        return visitor.access()
+                        .signDurably(issuer(visitor), claim)
+                        .filter(isRight)
+                        .isPresent()
+                || visitor.access().matchesAcceptedSecret(issuer(visitor), claim, isRight);
     }
 
-    /** Returns an empty text if the client needs no signature, and nothing if its token's issuer has no password any more. */
-    private static Optional<String> signature(long producerId, Visitor visitor) {
-        if (visitor.token().isEmpty() || !visitor.access().requiresLogin()) {
-            return Optional.of("");
+    /** Returns a new text for a producer that was signed with the accepted secret, which will soon be removed. */
+    static Optional<String> renew(ClientFrame.Session named, Visitor visitor) {
+        if (named.producerId() < 0) {
+            return Optional.empty();
         }
-        byte[] claim = ("producer\n" + producerId + "\n" + visitor.identity()).getBytes(UTF_8);
-        return visitor.access()
-                .signDurably(visitor.token().get().maker(), claim)
-                .map(mac -> {
-                    StringBuilder zeros = new StringBuilder();
-                    for (int i = 0; i < LENGTH; i++) {
-                        zeros.append(ZEROS.charAt(mac[i] & 7));
-                    }
-                    return zeros.toString();
-                });
+        return signature(named.producerId(), visitor)
+                .map(it -> it + named.producerId())
+                .filter(it -> verify(named, visitor) && !it.equals(named.producerText()));
+    }
+
+    /** Returns nothing if the client needs no signature, or if its token's issuer has no password any more. */
+    private static Optional<String> signature(long producerId, Visitor visitor) {
+        return needsSignature(visitor)
+                ? visitor.access()
+                        .signDurably(issuer(visitor), claim(producerId, visitor))
+                        .map(SignedProducers::zeros)
+                : Optional.empty();
+    }
+
+    private static boolean needsSignature(Visitor visitor) {
+        return visitor.token().isPresent() && visitor.access().requiresLogin();
+    }
+
+    private static String issuer(Visitor visitor) {
+        return visitor.token().orElseThrow().maker();
+    }
+
+    private static byte[] claim(long producerId, Visitor visitor) {
+        return ("producer\n" + producerId + "\n" + visitor.identity()).getBytes(UTF_8);
+    }
+
+    private static String zeros(byte[] mac) {
+        StringBuilder zeros = new StringBuilder();
+        for (int i = 0; i < LENGTH; i++) {
+            zeros.append(ZEROS.charAt(mac[i] & 7));
+        }
+        return zeros.toString();
     }
 }

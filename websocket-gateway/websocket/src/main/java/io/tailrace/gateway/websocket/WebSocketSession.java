@@ -453,6 +453,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
                 shared.nodeId(),
                 shared.limits(),
                 entered.map(PublishSessions.Entered::resumed),
+                named.flatMap(it -> SignedProducers.renew(it, visitor)),
                 visitor.untilMs() == Visitor.FOREVER ? Optional.empty() : Optional.of(visitor.untilMs()),
                 nodes,
                 OtherNodes.liveIds(shared.topics().metadata()),
