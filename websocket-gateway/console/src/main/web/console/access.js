@@ -103,7 +103,7 @@ function users(page) {
   });
 
   function drop({ user }) {
-    destroy({ title: 'Delete a user', name: user, loses: `${user} can no longer log in. Rules for User:${user} stay.`, action: 'Delete the user', submit: () => api(`users/${name(user)}`, { method: 'DELETE' }).then(found.load), done: `Deleted ${user}` });
+    destroy({ title: 'Delete a user', name: user, loses: `${user} can no longer log in, and its tokens end. Rules for User:${user} stay. Its open Kafka connections continue until you run: tailrace users disconnect ${user}`, action: 'Delete the user', submit: () => api(`users/${name(user)}`, { method: 'DELETE' }).then(found.load), done: `Deleted ${user}` });
   }
 
   function add(one) {

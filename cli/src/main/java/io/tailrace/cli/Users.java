@@ -12,6 +12,7 @@ import io.tailrace.cli.text.Lines;
 import io.tailrace.cli.text.Table;
 import io.tailrace.cli.wire.Cluster;
 import io.tailrace.cli.wire.CommandException;
+import io.tailrace.protocol.DisconnectProtocol;
 import io.tailrace.protocol.scram.SaltedPasswords;
 import java.io.Console;
 import java.io.IOException;
@@ -28,6 +29,8 @@ import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * {@code tailrace users}: manages the users that can log in with SCRAM. Passwords are salted and hashed in this
@@ -54,7 +57,9 @@ final class Users {
                         Users::set,
                         Option.of("-p --password", "TEXT", "if omitted, read from a prompt or standard input"),
                         MECHANISM),
-                new CommandSpec("users delete", "NAME", "Deletes a user.", Users::delete, MECHANISM));
+                new CommandSpec("users delete", "NAME", "Deletes a user.", Users::delete, MECHANISM),
+                new CommandSpec(
+                        "users disconnect", "NAME", "Closes a user's connections on all nodes.", Users::disconnect));
     }
 
     private static List<DescribeUserScramCredentialsResult> all(Cluster cluster) {
@@ -128,7 +133,27 @@ final class Users {
             }
         }
         alter(call, new AlterUserScramCredentialsRequestData().setDeletions(deletions));
-        return CommandOutput.say(call, "deleted user " + name + (only.isEmpty() ? "" : " for " + only));
+        int code = CommandOutput.say(call, "deleted user " + name + (only.isEmpty() ? "" : " for " + only));
+        call.out().flush();
+        call.err().println("Its open Kafka connections continue. To close them: tailrace users disconnect " + name);
+        return code;
+    }
+
+    private static int disconnect(Invocation call) {
+        try (Cluster cluster = Server.cluster(call)) {
+            var result = cluster.any(
+                            DisconnectProtocol.request(call.word(0)), new IncrementalAlterConfigsResponseData())
+                    .responses()
+                    .getFirst();
+            if (result.errorCode() == Errors.INVALID_REQUEST.code()) {
+                throw new CommandException("this broker cannot disconnect a user; that needs Tailrace 0.7.0 or later");
+            }
+            if (result.errorCode() == Errors.BROKER_NOT_AVAILABLE.code()) {
+                throw new CommandException(result.errorMessage());
+            }
+            CommandException.check("user " + call.word(0), result.errorCode(), result.errorMessage());
+            return CommandOutput.say(call, result.errorMessage());
+        }
     }
 
     private static void alter(Invocation call, AlterUserScramCredentialsRequestData request) {

@@ -2,6 +2,7 @@
 package io.tailrace.broker;
 
 import io.netty.handler.ssl.SslContext;
+import io.tailrace.broker.access.ClientCertificates;
 import io.tailrace.broker.access.Gatekeeper;
 import io.tailrace.broker.access.HttpGate;
 import io.tailrace.broker.bus.Bus;
@@ -318,18 +319,19 @@ public final class Broker {
                                 gatekeeper.visitors(
                                         config.http(),
                                         gate,
+                                        new ClientCertificates(https.getFirst(), https.getLast()),
                                         config.cluster().secret(),
                                         config.cluster().acceptedSecret(),
                                         storage.claimed().getFirst().directoryId()),
-                                https.getFirst(),
-                                https.getLast()),
+                                https.getFirst().map(SslContext.class::cast),
+                                https.getLast().map(SslContext.class::cast)),
                         kafkaOverWebSockets(),
                         new GatewayDeployment.Telling(traffic, scrape, this::readiness, metrics.gateway())))
                 .onSuccess(port -> httpPort = port);
     }
 
     /** Returns the TLS context of an HTTP port, which follows the configuration, or empty if it does not encrypt. It blocks. */
-    private Optional<SslContext> loadHttps(String listener) {
+    private Optional<TlsContext> loadHttps(String listener) {
         return certificates.context(listener, TlsContext.Role.HTTP_SERVER).map(it -> it.load()
                 .logEngine());
     }

@@ -22,6 +22,7 @@ import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.GatewayConfig;
 import io.tailrace.gateway.GatewayDependencies;
@@ -96,6 +97,7 @@ final class GatewayDeployment {
     private final AtomicReference<@Nullable String> deployed = new AtomicReference<>();
     private final AtomicReference<@Nullable Followers> followers = new AtomicReference<>();
     private volatile @Nullable ClientMoves moves;
+    private volatile boolean requiresLogin;
 
     GatewayDeployment(Vertx vertx, BrokerConfig config, MemoryPlan memory, DiskSpace space) {
         this.memory = memory;
@@ -143,7 +145,14 @@ final class GatewayDeployment {
     /** Returns why the node rejects all tokens, or nothing. */
     List<String> problems() {
         Followers running = followers.get();
-        return running == null ? List.of() : running.revocations.problems();
+        if (running == null) {
+            return List.of();
+        }
+        List<String> unread = running.revocations.problems();
+        return unread.isEmpty() && requiresLogin && running.revocations.isOutdated()
+                ? List.of("tokens are rejected, because this node has had no lease, or could not read "
+                        + SystemTopics.REVOCATIONS + ", for over a minute")
+                : unread;
     }
 
     /** @return the port in use, if any is */
@@ -154,6 +163,8 @@ final class GatewayDeployment {
         Lookups keys = startLookups(peers, metadata, indexes);
         Visitor node = new Visitor(NodeApis.NODE, "", door.access());
         Revocations revocations = new Revocations(vertx, peers.logs(), metadata, peers.apis(), node);
+        revocations.keepCurrent();
+        requiresLogin = door.access().requiresLogin();
         LogShards logs = new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry()));
         Function<TopicImage, LogConfig> configs =
                 topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
@@ -168,7 +179,7 @@ final class GatewayDeployment {
                 revocations,
                 new UserRates(),
                 Presence.of(vertx, nodeId, metadata).signals(),
-                new Audience(vertx, nodeId, metadata));
+                new Audience(vertx, nodeId, metadata, kafka.users()::disconnect));
         GatewayDependencies deps = new GatewayDependencies(
                 logs,
                 metadata,

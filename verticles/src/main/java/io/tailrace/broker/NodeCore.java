@@ -14,6 +14,7 @@ import io.tailrace.broker.config.StorageConfig;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.debug.DebugResource;
 import io.tailrace.broker.gateway.ClusterLogs;
+import io.tailrace.broker.gateway.DisconnectResource;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinatorVerticle;
 import io.tailrace.broker.group.GroupCoordinators;
@@ -473,6 +474,7 @@ public final class NodeCore {
                         backup,
                         tiering,
                         debug,
+                        new DisconnectResource(vertx, metadata.view()),
                         new RepairResource(config.node().id(), bus, metadata.view())));
         apis = created;
         return vertx.deployVerticle(new ApiCallVerticle(bus, created));

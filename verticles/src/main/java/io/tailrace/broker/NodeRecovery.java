@@ -10,6 +10,9 @@ import io.tailrace.broker.quorum.QuorumConfig.Voter;
 import io.tailrace.broker.quorum.StoredLog;
 import io.tailrace.cluster.controller.Recovery;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImageBuilder;
+import io.tailrace.cluster.metadata.SystemTopics;
+import io.tailrace.cluster.metadata.TokenReset;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -77,6 +80,9 @@ public final class NodeRecovery {
             SurvivorImage own = refused().orElse(new SurvivorImage(next.recoveries(), last.image()));
             if (survivors.getFirst() == config.node().id()) {
                 ClusterImage image = Recovery.of(own.image(), Set.copyOf(survivors), own.recovery(), next.recoveries());
+                if (mayLackRevocations(own.image(), survivors)) {
+                    image = ImageBuilder.apply(image, List.of(TokenReset.after(image, System.currentTimeMillis())));
+                }
                 found.log().seed(next, image, last.position(), self());
             } else {
                 own.write(found.log().dir());
@@ -84,6 +90,13 @@ public final class NodeRecovery {
             found.log().enter(next);
             storeEvent(next.recoveries(), survivors);
         });
+    }
+
+    /** A topic that the survivors do not know may have been created by the lost voters. */
+    private static boolean mayLackRevocations(ClusterImage last, List<Integer> survivors) {
+        return last.partition(SystemTopics.REVOCATIONS, 0)
+                .map(it -> Recovery.holding(it, Set.copyOf(survivors)) != Recovery.Holding.COMPLETE)
+                .orElse(true);
     }
 
     private void storeEvent(int number, List<Integer> survivors) {

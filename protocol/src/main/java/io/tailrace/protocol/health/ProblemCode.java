@@ -53,7 +53,7 @@ public enum ProblemCode {
     TOKENS_REJECTED(
             CRITICAL,
             "Browsers with a token cannot use this node.",
-            "Repair the partition that holds the revocations."),
+            "Reconnect the node, or repair the partition that holds the revocations."),
     BACKUP_FAILING(
             CRITICAL,
             "Clients are served, but a restore may lack records.",

@@ -135,6 +135,9 @@ public final class Listener {
                 rules.compresses() ? new Inflate() : null);
         served.loop().users().revocations().onChange(() -> context.runOnContext(here -> pingTimer.recheck()));
         shared.topics().onRulesChange(() -> context.runOnContext(here -> pingTimer.recheck()));
+        pingTimer.watch(() -> List.of(
+                rules.access().credentialsVersion(),
+                served.loop().users().revocations().isOutdated()));
         HttpSite.Rules whom = new HttpSite.Rules(rules.access(), rules.origins(host), rules.developmentTopic());
         Handshakes handshakes = new Handshakes(vertx, shared, admission, whom.origins(), served.kafka());
         Router router = HttpSite.router(vertx, shared, whom, served);

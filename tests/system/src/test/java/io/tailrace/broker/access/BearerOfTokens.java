@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import io.tailrace.gateway.access.Basis;
 import java.util.List;
 import java.util.Map;
 import javax.security.auth.callback.Callback;
@@ -21,7 +22,8 @@ public final class BearerOfTokens implements AuthenticateCallbackHandler {
                 throw new UnsupportedCallbackException(callback);
             }
             long nowMs = System.currentTimeMillis();
-            asked.token(new TokenCheck.ValidToken(token, "anybody", List.of(), nowMs + 600_000, nowMs, null));
+            asked.token(
+                    new TokenCheck.ValidToken(token, "anybody", List.of(), nowMs + 600_000, nowMs, null, Basis.NONE));
         }
     }
 

@@ -46,6 +46,51 @@ public final class Certificates {
         return store;
     }
 
+    /** Returns an identity that may also sign certificates. */
+    Path authority(String name) throws Exception {
+        Path store = dir.resolve(name + ".p12");
+        keytool(
+                "-genkeypair",
+                "-alias",
+                name,
+                "-keyalg",
+                "EC",
+                "-dname",
+                "CN=" + name,
+                "-ext",
+                "san=ip:127.0.0.1",
+                "-ext",
+                "bc=ca:true",
+                store);
+        return store;
+    }
+
+    /** Returns a store with a new key, whose certificate an {@link #authority} has signed for this many more seconds. */
+    Path signedBy(String authority, String name, int seconds) throws Exception {
+        Path store = Files.copy(dir.resolve(authority + ".p12"), dir.resolve(name + ".p12"));
+        keytool(
+                "-genkeypair",
+                "-alias",
+                name,
+                "-signer",
+                authority,
+                "-startdate",
+                "-24H+" + seconds + "S",
+                "-validity",
+                "1",
+                "-keyalg",
+                "EC",
+                "-dname",
+                "CN=" + name,
+                store);
+        KeyStore both = KeyStore.getInstance(store.toFile(), PASSWORD.toCharArray());
+        both.deleteEntry(authority);
+        try (OutputStream file = Files.newOutputStream(store)) {
+            both.store(file, PASSWORD.toCharArray());
+        }
+        return store;
+    }
+
     /** Returns the key and then the certificate as PEM, as programs that renew certificates write them. */
     static String pem(Path identity) throws Exception {
         KeyStore store = KeyStore.getInstance(identity.toFile(), PASSWORD.toCharArray());

@@ -16,6 +16,7 @@ import io.tailrace.broker.tools.KafkaTools;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.gateway.access.Basis;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.Golden;
 import io.tailrace.support.LogLines;
@@ -67,7 +68,7 @@ class TokenLoginIT {
                 }
                 long nowMs = System.currentTimeMillis();
                 asked.token(new TokenCheck.ValidToken(
-                        issuer.token("alice"), "alice", List.of(), nowMs + 600_000, nowMs, null));
+                        issuer.token("alice"), "alice", List.of(), nowMs + 600_000, nowMs, null, Basis.NONE));
             }
         }
 

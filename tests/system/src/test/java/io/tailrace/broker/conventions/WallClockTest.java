@@ -47,7 +47,8 @@ final class WallClockTest {
             """
             Broker.java CreateDelegationTokenApi.java DescribeDelegationTokenApi.java EventStream.java ExpireDelegationTokenApi.java
             HttpAuthenticator.java Jwt.java RenewDelegationTokenApi.java Revocations.java SaslAuthenticator.java ServerFrames.java
-            StoreAddress.java TokensResource.java Visitor.java WebSocketSession.java handshake.js""",
+            StoreAddress.java TokensResource.java Visitor.java WebSocketSession.java handshake.js
+            ClientCertificates.java NodeRecovery.java""",
             "stores a time, or compares with a stored one",
             """
             BackupDeployment.java BackupLoop.java BackupMeters.java BackupVerticle.java MirrorStart.java

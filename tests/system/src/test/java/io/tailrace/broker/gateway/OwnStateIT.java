@@ -5,10 +5,12 @@ import static io.tailrace.cluster.metadata.SystemTopics.AUDIT;
 import static io.tailrace.cluster.metadata.SystemTopics.PROTECTION_KEY;
 import static io.tailrace.cluster.metadata.SystemTopics.REVOCATIONS;
 import static io.tailrace.cluster.metadata.SystemTopics.SCHEMAS;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.backups.Backups;
 import io.tailrace.broker.command.TypedLine;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.Http;
@@ -152,6 +154,47 @@ final class OwnStateIT {
             issuer.broker().restart();
             assertThat(read(issuer, revoked).body()).contains("was revoked");
             assertThat(read(issuer, fresh).statusCode()).isEqualTo(200);
+        }
+    }
+
+    /** The restore point is older than the first revocation, so it lacks even their topic. */
+    @Test
+    void aRestoreEndsAllOlderTokens() throws Exception {
+        String[] settings = {"cluster.secret", "0123456789abcdef", "http.authentication", "basic"};
+        Backups backups = new Backups(dir.resolve("backup"));
+        String revoked;
+        String point;
+        try (TokenIssuer issuer = start(backups.settings(settings))) {
+            revoked = issuer.token("{'name':'eve'}");
+            issuer.broker().topic("chat", 1);
+            point = backups.awaitPoint().toString();
+            issuer.revoke("eve");
+        }
+        assertThat(backups.restore(dir.resolve("restored"), "--at", point)).contains("Restored node 1");
+
+        try (TokenIssuer issuer = new TokenIssuer(BrokerFixture.start(dir.resolve("restored"), settings))) {
+            assertThat(read(issuer, revoked).body()).contains("was revoked");
+            String fresh = issuer.token("{'name':'eve'}");
+            issuer.broker().restart();
+            assertThat(read(issuer, revoked).body()).contains("was revoked");
+            assertThat(read(issuer, fresh).statusCode()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void anUnsignedTokenDoesNotGiveTheRightsOfAnotherUser() throws Exception {
+        String fields =
+                "{'by':'admin','user':'admin','until':9999999999999,'topics':[],'reads':true,'writes':true,'data':{'a':1}}";
+        String token = Base64.getUrlEncoder()
+                        .withoutPadding()
+                        .encodeToString(fields.replace('\'', '"').getBytes(UTF_8)) + ".";
+        try (TokenIssuer node = new TokenIssuer(BrokerFixture.start(
+                dir.resolve("data"),
+                "authorizer.class.name",
+                "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users",
+                "User:admin"))) {
+            assertThat(read(node, token).body()).contains("User:ANONYMOUS may not use one of admin");
         }
     }
 

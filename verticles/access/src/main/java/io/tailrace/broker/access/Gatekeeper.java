@@ -114,7 +114,12 @@ public final class Gatekeeper {
      * @param directoryId a random id that the node stores, and that no token can read
      */
     public Access visitors(
-            HttpConfig http, HttpGate gate, String secret, Optional<String> accepted, String directoryId) {
+            HttpConfig http,
+            HttpGate gate,
+            ClientCertificates certificates,
+            String secret,
+            Optional<String> accepted,
+            String directoryId) {
         ListenerAddress listener = http.webSocketListener();
         return new VisitorAccess(
                 vertx,
@@ -130,7 +135,9 @@ public final class Gatekeeper {
                         .flatMap(Sasl::issuer)
                         .map(this::tokensOf),
                 http.login().map(login -> new OpenIdLogin(vertx, login, this::tokensOf)),
-                audit);
+                audit,
+                certificates,
+                tokens.values());
     }
 
     private static byte[] randomSecret() {

@@ -7,6 +7,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.net.URI;
 import java.nio.file.Path;
+import java.security.Key;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jose4j.jwk.JsonWebKey;
@@ -46,6 +47,15 @@ final class IssuerKeys {
     /** Returns the keys of the last successful fetch, or an empty list. */
     List<JsonWebKey> all() {
         return keys;
+    }
+
+    boolean contains(Key key) {
+        for (JsonWebKey published : keys) {
+            if (key.equals(published.getKey())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Fetches the keys, at most once a second. The future completes when the attempt ends, and never fails. */

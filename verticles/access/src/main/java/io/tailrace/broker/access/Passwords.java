@@ -2,12 +2,16 @@
 package io.tailrace.broker.access;
 
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.gateway.access.Basis;
+import io.tailrace.gateway.access.Logout;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import javax.crypto.Mac;
@@ -97,6 +101,44 @@ record Passwords(
                         throw new IllegalStateException("every JVM has " + MAC_ALGORITHM, missing);
                     }
                 });
+    }
+
+    /** See {@link io.tailrace.gateway.access.Access#password}. */
+    Basis basis(String user) {
+        String present = credential(user);
+        return () -> present != null && present.equals(credential(user)) ? null : Logout.ACCOUNT_CHANGED;
+    }
+
+    /** Returns what {@link #matches} compares a password with. */
+    private @Nullable String credential(String user) {
+        String known = configured.get().get(user);
+        return known != null ? known : stored(user);
+    }
+
+    private @Nullable String stored(String user) {
+        Map<String, String> credentials = credentials(user);
+        for (ScramMechanism mechanism : ScramMechanism.values()) {
+            String credential = credentials.get(mechanism.mechanismName());
+            if (credential != null) {
+                return credential;
+            }
+        }
+        return null;
+    }
+
+    /** Returns a hash of the salt, which SCRAM tells every client; empty for a user without a stored credential. */
+    String accountId(String user) {
+        String stored = stored(user);
+        return stored == null
+                ? ""
+                : UUID.nameUUIDFromBytes(ScramCredentialUtils.credentialFromString(stored)
+                                .salt())
+                        .toString();
+    }
+
+    /** Returns a value that differs after each change of a password. */
+    Object version() {
+        return List.of(metadata.image().access().credentials(), configured.get());
     }
 
     /** Verifies a password. It takes milliseconds of CPU, so do not call it on an event loop. */

@@ -3,6 +3,8 @@ package io.tailrace.broker.access;
 
 import io.tailrace.broker.config.TokenIssuer;
 import io.tailrace.cluster.access.GroupedPrincipal;
+import io.tailrace.gateway.access.Basis;
+import io.tailrace.gateway.access.Logout;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.security.Key;
@@ -26,6 +28,7 @@ import org.jose4j.jwt.consumer.ErrorCodes;
 import org.jose4j.jwt.consumer.InvalidJwtException;
 import org.jose4j.jwt.consumer.JwtConsumer;
 import org.jose4j.jwt.consumer.JwtConsumerBuilder;
+import org.jose4j.jwt.consumer.JwtContext;
 import org.jose4j.lang.JoseException;
 import org.jose4j.lang.UnresolvableKeyException;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +58,7 @@ final class TokenCheck {
      *
      * @param lifetimeMs the expiry time, in milliseconds since the epoch
      * @param nonce the nonce of a browser login, or null
+     * @param key holds while the issuer publishes the key that has signed the token
      */
     record ValidToken(
             String value,
@@ -62,7 +66,8 @@ final class TokenCheck {
             List<String> groups,
             long lifetimeMs,
             @Nullable Long startTimeMs,
-            @Nullable String nonce)
+            @Nullable String nonce,
+            Basis key)
             implements OAuthBearerToken {
 
         KafkaPrincipal principal() {
@@ -118,6 +123,11 @@ final class TokenCheck {
                 .build();
     }
 
+    /** Returns a value that differs after each refresh of the issuer's keys. */
+    Object version() {
+        return keys.all();
+    }
+
     /** Refreshes the issuer's keys. The future never fails. */
     Future<Void> renewKeys() {
         return keys.renew();
@@ -160,7 +170,9 @@ final class TokenCheck {
     /** Validates a token. It takes a fraction of a millisecond of CPU. */
     ValidToken check(String token) throws BadTokenException {
         try {
-            JwtClaims claims = consumer.processToClaims(token);
+            JwtContext verified = consumer.process(token);
+            JwtClaims claims = verified.getJwtClaims();
+            Key key = verified.getJoseObjects().getFirst().getKey();
             String name = claims.getStringClaimValue(nameClaim);
             if (name == null || name.isBlank()) {
                 throw new BadTokenException("the token has no claim " + nameClaim + " to name the user", false);
@@ -171,7 +183,8 @@ final class TokenCheck {
                     groups(claims.getClaimsMap()),
                     claims.getExpirationTime().getValueInMillis(),
                     claims.getIssuedAt() == null ? null : claims.getIssuedAt().getValueInMillis(),
-                    claims.getClaimValue("nonce") instanceof String nonce ? nonce : null);
+                    claims.getClaimValue("nonce") instanceof String nonce ? nonce : null,
+                    () -> keys.contains(key) ? null : Logout.KEY_WITHDRAWN);
         } catch (InvalidJwtException bad) {
             throw new BadTokenException(why(bad), bad.getCause() instanceof UnresolvableKeyException);
         } catch (MalformedClaimException bad) {

@@ -6,12 +6,16 @@ import io.tailrace.broker.config.TrustedProxies;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
+import io.tailrace.gateway.access.Basis;
 import io.tailrace.gateway.access.LoginService;
+import io.tailrace.gateway.access.Peer;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.internal.VertxInternal;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +40,7 @@ import org.slf4j.LoggerFactory;
  * @param tokens checks tokens for programs; absent if they are not taken
  * @param login where browsers log in; absent if they ask for passwords themselves
  * @param audit receives logins and refusals; absent if there is no audit log
+ * @param issuers a live view of the checks for all login services
  */
 record VisitorAccess(
         Vertx vertx,
@@ -49,7 +54,9 @@ record VisitorAccess(
         Optional<SslPrincipalMapper> names,
         Optional<TokenCheck> tokens,
         Optional<OpenIdLogin> login,
-        Optional<AuditLog> audit)
+        Optional<AuditLog> audit,
+        ClientCertificates certificates,
+        Collection<TokenCheck> issuers)
         implements Access {
 
     private static final Logger LOG = LoggerFactory.getLogger(VisitorAccess.class);
@@ -72,9 +79,33 @@ record VisitorAccess(
     }
 
     @Override
-    public KafkaPrincipal holder(SSLSession session) {
-        return names.map(rules -> CertificateHolder.of(session, rules).principal())
-                .orElse(KafkaPrincipal.ANONYMOUS);
+    public Peer peer(SSLSession session, boolean isBrowserPort) {
+        Basis certificate = certificates.basis(session, isBrowserPort);
+        return certificate.equals(Basis.NONE)
+                ? Peer.ANONYMOUS
+                : new Peer(
+                        names.map(rules -> CertificateHolder.of(session, rules).principal())
+                                .orElse(KafkaPrincipal.ANONYMOUS),
+                        certificate);
+    }
+
+    @Override
+    public Basis password(String user) {
+        return passwords.map(known -> known.basis(user)).orElse(Basis.NONE);
+    }
+
+    @Override
+    public String accountId(String user) {
+        return passwords.map(known -> known.accountId(user)).orElse("");
+    }
+
+    @Override
+    public Object credentialsVersion() {
+        List<Object> parts = new ArrayList<>();
+        parts.add(passwords.map(Passwords::version));
+        parts.add(certificates.version());
+        issuers.forEach(it -> parts.add(it.version()));
+        return parts;
     }
 
     @Override
@@ -111,7 +142,7 @@ record VisitorAccess(
                 : login.get().tokens().map(ofBrowsers -> Stream.concat(Stream.of(ofBrowsers), tokens.stream())
                         .toList());
         Future<Bearer> bearer = checks.compose(known -> TokenCheck.verify(known, token))
-                .map(good -> new Bearer(good.principal(), good.lifetimeMs()))
+                .map(good -> new Bearer(good.principal(), good.lifetimeMs(), good.key()))
                 .recover(bad -> {
                     LOG.info("authentication failed: listener=HTTP mechanism=bearer reason={}", bad.getMessage());
                     return Future.failedFuture("the token of the log-in service does not count here, or has ended");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.audit;
 
+import io.tailrace.protocol.DisconnectProtocol;
 import io.tailrace.protocol.RepairProtocol;
 import io.tailrace.protocol.TieringReport;
 import java.util.ArrayList;
@@ -369,6 +370,7 @@ final class AdminActs {
                 switch (type) {
                     case TieringReport.RESOURCE_TYPE -> "TIERING";
                     case RepairProtocol.RESOURCE_TYPE -> "REPLICA";
+                    case DisconnectProtocol.RESOURCE_TYPE -> "CONNECTIONS";
                     default -> ConfigResource.Type.forId(type).name();
                 };
         return Act.of(kind, name, settings.collect(Collectors.joining(", ")), errorCode);

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Once the oldest request has run this long, further large requests would only wait behind it. */
     private static final long MAX_PIPELINE_NANOS = 1_000_000_000;
 
+    /** Longer than the command that disconnects a user takes. */
+    private static final long DISMISSAL_MS = 5_000;
+
     private final ContextInternal context;
     private final ConnectionServices services;
     private final InetSocketAddress remote;
@@ -95,6 +99,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private State state = State.OPEN;
     private boolean inTurn;
     private boolean inRead;
+    private boolean isDismissed;
 
     /** True while only the idle timeout can expire before the client sends again. */
     private boolean atRest;
@@ -233,6 +238,31 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         turn();
     }
 
+    boolean belongsTo(String user) {
+        OpenConnection here = open;
+        return here != null
+                && !isClosing()
+                && !isDismissed
+                && here.state().authenticated()
+                && here.state().authenticator().principal().getName().equals(user);
+    }
+
+    /** Starts no further request, and closes. The operator's command may have come on this connection, and gets its response. */
+    void dismiss() {
+        OpenConnection here = open;
+        if (here == null) {
+            return;
+        }
+        isDismissed = true;
+        if (inFlight.size() == 1 && inFlight.first().head().api() == ApiKeys.INCREMENTAL_ALTER_CONFIGS) {
+            ScheduledFuture<?> unused = here.channel()
+                    .executor()
+                    .schedule(() -> close(here.channel()), DISMISSAL_MS, TimeUnit.MILLISECONDS);
+        } else {
+            close(here.channel());
+        }
+    }
+
     private void turn() {
         OpenConnection here = open;
         if (here == null || isClosing() || inTurn) {
@@ -302,6 +332,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private boolean mayStart(OpenConnection here) {
         int atOnce = here.state().authenticated() ? services.config().requests().inFlightCount() : 1;
         return !isClosing()
+                && !isDismissed
                 && inFlight.size() < atOnce
                 && isBelowByteShare()
                 && !gate.holds(Reason.THROTTLED)

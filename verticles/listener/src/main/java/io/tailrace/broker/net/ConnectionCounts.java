@@ -13,6 +13,7 @@ public final class ConnectionCounts {
     private final Map<String, Integer> byListener = new HashMap<>();
     private final Map<String, Integer> byIp = new HashMap<>();
     private final MemoryAccount memory;
+    private final UserConnections users = new UserConnections();
     private int total;
 
     ConnectionCounts(MemoryAccount memory) {
@@ -69,6 +70,10 @@ public final class ConnectionCounts {
 
     private static void decrement(Map<String, Integer> counts, String key) {
         counts.computeIfPresent(key, (same, count) -> count == 1 ? null : count - 1);
+    }
+
+    UserConnections users() {
+        return users;
     }
 
     /** Returns the number of open connections. */

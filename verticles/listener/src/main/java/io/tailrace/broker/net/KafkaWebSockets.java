@@ -27,6 +27,11 @@ public final class KafkaWebSockets {
         this.deps = deps;
     }
 
+    /** Returns the connections of the whole node. */
+    public UserConnections users() {
+        return deps.counts().users();
+    }
+
     /** Creates the state for one event loop. Call this on that loop. */
     public Loop open(Vertx vertx, Context context) {
         return new Loop(new LoopConnections(vertx, context, new ConnectionServices(config, apis, deps)));

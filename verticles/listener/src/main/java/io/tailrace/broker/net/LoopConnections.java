@@ -84,6 +84,7 @@ final class LoopConnections {
     ClientConnection serve(ChannelHandlerContext last, InetSocketAddress remote, ConnectionServices own) {
         ClientConnection connection = new ClientConnection(context, own, remote, this::onClosed);
         connections.add(connection);
+        services.deps().counts().users().add(this);
         context.runOnContext(taken -> updateSweepTimer());
         last.pipeline().addBefore(last.name(), "kafka", connection);
         return connection;
@@ -101,6 +102,18 @@ final class LoopConnections {
             completeIfDrained();
         });
         return done.future();
+    }
+
+    /** Closes the connections of a user, and returns their number. Thread-safe. */
+    Future<Integer> disconnect(String user) {
+        Promise<Integer> closed = Promise.promise();
+        context.runOnContext(here -> {
+            List<ClientConnection> found =
+                    connections.stream().filter(it -> it.belongsTo(user)).toList();
+            found.forEach(ClientConnection::dismiss);
+            closed.complete(found.size());
+        });
+        return closed.future();
     }
 
     private void onDrainTimeout(Promise<Void> done) {
@@ -121,6 +134,9 @@ final class LoopConnections {
 
     private void onClosed(ClientConnection connection) {
         connections.remove(connection);
+        if (connections.isEmpty()) {
+            services.deps().counts().users().remove(this);
+        }
         completeIfDrained();
     }
 

@@ -30,9 +30,24 @@ public interface Access {
         return allows(principal, host, operation, type, "any");
     }
 
-    /** Returns the principal of a connection's client certificate, or {@code User:ANONYMOUS} if there is none. */
-    default KafkaPrincipal holder(SSLSession session) {
-        return KafkaPrincipal.ANONYMOUS;
+    /** Returns the holder of a connection's client certificate, or {@link Peer#ANONYMOUS} if there is none. */
+    default Peer peer(SSLSession session, boolean isBrowserPort) {
+        return Peer.ANONYMOUS;
+    }
+
+    /** Returns a basis that holds while the user keeps its present password. Without one, it has ended already. */
+    default Basis password(String user) {
+        return Basis.NONE;
+    }
+
+    /** Returns a public id of the user's stored password, which is the same on all nodes; empty if it has none. */
+    default String accountId(String user) {
+        return "";
+    }
+
+    /** Returns a value that equals an earlier one only if no {@link Basis} has ended in between, except by its age. */
+    default Object credentialsVersion() {
+        return "";
     }
 
     /** Returns the client's IP address. Behind a trusted proxy, that is the address which the proxy reports. */
@@ -87,7 +102,7 @@ public interface Access {
      *
      * @param untilMs the token's expiry time
      */
-    record Bearer(KafkaPrincipal principal, long untilMs) {}
+    record Bearer(KafkaPrincipal principal, long untilMs, Basis key) {}
 
     /**
      * Returns the external identity provider, or empty if there is none and browsers prompt for a name and password.

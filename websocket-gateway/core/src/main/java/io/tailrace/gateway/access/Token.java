@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  * @param data a JSON object that other subscribers see in presence lists
  * @param rate the records and signals per second that the end user may send to one node; 0 for no limit
  * @param knownRevocationMs the time of the holder's latest revocation that the issuing node knew, or 0 for none;
- *     {@link #UNKNOWN} if the backend, an earlier release or a starting node issued it
+ *     {@link #UNKNOWN} if the backend or an earlier release issued it
+ * @param stamp null if the backend or a release before 0.7.0 issued it
+ * @param account the {@link Access#accountId} that {@code user} had; empty if it had none, or is the maker
  */
 public record Token(
         String maker,
@@ -47,7 +49,9 @@ public record Token(
         List<Grant> grants,
         String data,
         int rate,
-        long knownRevocationMs) {
+        long knownRevocationMs,
+        @Nullable Stamp stamp,
+        String account) {
 
     public static final String NO_DATA = "{}";
 
@@ -94,7 +98,7 @@ public record Token(
             List<Grant> grants,
             String data,
             int rate) {
-        this(maker, user, name, issuedMs, untilMs, grants, data, rate, UNKNOWN);
+        this(maker, user, name, issuedMs, untilMs, grants, data, rate, UNKNOWN, null, "");
     }
 
     /** Creates a token without an end user, with the same permissions in all its topics. */
@@ -127,13 +131,21 @@ public record Token(
     }
 
     public Token withKnownRevocation(long revokedAtMs) {
-        return new Token(maker, user, name, issuedMs, untilMs, grants, data, rate, revokedAtMs);
+        return new Token(maker, user, name, issuedMs, untilMs, grants, data, rate, revokedAtMs, stamp, account);
+    }
+
+    public Token withStamp(Stamp place) {
+        return new Token(maker, user, name, issuedMs, untilMs, grants, data, rate, knownRevocationMs, place, account);
+    }
+
+    public Token withAccount(String id) {
+        return new Token(maker, user, name, issuedMs, untilMs, grants, data, rate, knownRevocationMs, stamp, id);
     }
 
     /**
      * Returns true if the holder's latest revocation ends this token. Clocks can step, so the times alone cannot tell which
      * came first: a token ends with each revocation that its issuer did not know. Exempt are a revocation that the issuer
-     * had no time to read, and one so old that it may have dropped it.
+     * had no time to read, and one so old that it may have dropped it. A {@link Stamp} has no such exemptions.
      */
     public boolean isEndedBy(long revokedAtMs) {
         long aheadMs = issuedMs - revokedAtMs;
@@ -185,6 +197,12 @@ public record Token(
         if (!first.groups().isEmpty()) {
             fields.put("groups", new JsonArray(first.groups()));
         }
+        if (stamp != null) {
+            fields.put(Stamp.FIELD, stamp.text());
+        }
+        if (!account.isEmpty()) {
+            fields.put("account", account);
+        }
         if (!data.equals(NO_DATA)) {
             fields.put("data", new JsonObject(data));
         }
@@ -233,7 +251,9 @@ public record Token(
                         hasGroups ? texts(said, "groups") : List.of()),
                 said.getJsonObject("data", new JsonObject()).encode(),
                 0,
-                said.getLong(KNOWN_REVOCATION, UNKNOWN));
+                said.getLong(KNOWN_REVOCATION, UNKNOWN),
+                Stamp.parse(said.getValue(Stamp.FIELD)),
+                said.getString("account", ""));
     }
 
     private static List<String> texts(JsonObject said, String name) {

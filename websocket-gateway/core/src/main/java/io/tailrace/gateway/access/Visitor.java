@@ -22,9 +22,17 @@ import org.jspecify.annotations.Nullable;
  * @param token the cluster's token that the client presented; empty if it used another login, or none
  * @param untilMs the expiry time of its token, from any issuer; {@link #FOREVER} without a token
  * @param name the name that the client chose for itself; empty for none
+ * @param basis what its password or token was verified against
  */
 public record Visitor(
-        KafkaPrincipal principal, String host, Access access, Optional<Token> token, long untilMs, String name) {
+        KafkaPrincipal principal,
+        String host,
+        Access access,
+        Optional<Token> token,
+        long untilMs,
+        String name,
+        Basis basis,
+        Peer peer) {
 
     public static final long FOREVER = Long.MAX_VALUE;
 
@@ -32,7 +40,7 @@ public record Visitor(
 
     /** Creates the identity of a client that has not chosen a name for itself. */
     public Visitor(KafkaPrincipal principal, String host, Access access, Optional<Token> token, long untilMs) {
-        this(principal, host, access, token, untilMs, "");
+        this(principal, host, access, token, untilMs, "", Basis.NONE, Peer.ANONYMOUS);
     }
 
     /** Creates the identity of a client that has presented no token. */
@@ -40,8 +48,14 @@ public record Visitor(
         this(principal, host, access, Optional.empty(), FOREVER);
     }
 
-    public static Visitor of(KafkaPrincipal principal, HttpServerRequest request, Access access) {
-        return new Visitor(principal, access.clientAddress(request), access);
+    /** Returns the identity of a client before any login. */
+    public static Visitor of(Peer peer, HttpServerRequest request, Access access) {
+        return new Visitor(peer.principal(), access.clientAddress(request), access).restingOn(Basis.NONE, peer);
+    }
+
+    /** Returns a copy whose login ends with this credential, or with the certificate of this connection. */
+    public Visitor restingOn(Basis credential, Peer connection) {
+        return new Visitor(principal, host, access, token, untilMs, name, credential, connection);
     }
 
     /** Returns the identity of a client that has presented this verified token. */
@@ -56,7 +70,7 @@ public record Visitor(
 
     /** Returns a copy with this name. */
     public Visitor named(String chosen) {
-        return new Visitor(principal, host, access, token, untilMs, chosen);
+        return new Visitor(principal, host, access, token, untilMs, chosen, basis, peer);
     }
 
     /**

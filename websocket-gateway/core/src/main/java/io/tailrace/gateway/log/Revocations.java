@@ -3,17 +3,22 @@ package io.tailrace.gateway.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogReplay;
 import io.tailrace.cluster.bus.LogReplay.ReplayException;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.SystemTopics;
+import io.tailrace.cluster.metadata.TokenReset;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
+import io.tailrace.gateway.log.RevokedTokens.User;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.NewRecord;
 import io.tailrace.protocol.time.SteadyClock;
@@ -25,16 +30,18 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +50,9 @@ import org.slf4j.LoggerFactory;
  * The revoked users of the cluster. A revocation is a record in {@link Token#REVOCATIONS_TOPIC}, which is created by
  * the first revocation. Each node follows that topic, so revocations reach all nodes at once and survive restarts. Any
  * thread may call the public methods.
+ *
+ * <p>A node that hears of no revocation may be cut off. So it regularly confirms that it has read the whole log, and
+ * serves tokens for only {@link #MAX_AGE_MS} after that.
  */
 public final class Revocations {
 
@@ -64,11 +74,19 @@ public final class Revocations {
     private static final int WRITE_ATTEMPTS = 40;
     private static final short CREATE_TOPICS_VERSION = 7;
     private static final int MAX_REPLICAS = 3;
+    private static final int ANY_EPOCH = -1;
 
-    private record User(String maker, String name) {}
+    /** Far longer than an election, or the restart of a node. */
+    static final long MAX_AGE_MS = 60_000;
 
-    /** Its revocation ends the tokens of all users. No issuer has an empty name. */
-    private static final User EVERYONE = new User("", "");
+    private static final long CONFIRM_INTERVAL_MS = 5_000;
+    private static final long RECONFIRM_INTERVAL_MS = 1_000;
+
+    /** Covers the time from the last confirmation until the log's failed leader is fenced. */
+    private static final long FAILOVER_MS = 30_000;
+
+    private static final long CATCH_UP_MS = 2_000;
+    private static final long CATCH_UP_POLL_MS = 10;
 
     private final VertxInternal vertx;
     private final ContextInternal context;
@@ -76,11 +94,14 @@ public final class Revocations {
     private final LogShards logs;
     private final MetadataView metadata;
     private final Function<ApiMessage, Future<ApiMessage>> admin;
-    private final Map<User, Long> revokedAtMs = new ConcurrentHashMap<>();
+    private final LongSupplier steadyMs;
+    private final RevokedTokens revoked = new RevokedTokens();
     private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
     private final AtomicBoolean isFollowing = new AtomicBoolean();
     private volatile boolean isLoaded;
     private volatile boolean closed;
+    private volatile long readOffset;
+    private volatile long confirmedMs;
     private volatile List<String> problems = List.of();
 
     /**
@@ -97,12 +118,23 @@ public final class Revocations {
 
     /** @param node the identity that creates the topic */
     public Revocations(Vertx vertx, LogShards logs, MetadataView metadata, KafkaApis apis, Visitor node) {
+        this(vertx, logs, metadata, request -> apis.ask(node, CREATE_TOPICS_VERSION, request), SteadyClock::nowMs);
+    }
+
+    Revocations(
+            Vertx vertx,
+            LogShards logs,
+            MetadataView metadata,
+            Function<ApiMessage, Future<ApiMessage>> admin,
+            LongSupplier steadyMs) {
+        this.steadyMs = steadyMs;
+        this.confirmedMs = steadyMs.getAsLong();
         this.vertx = (VertxInternal) vertx;
         this.context = this.vertx.createEventLoopContext();
         this.memory = GatewayMemory.of(vertx).plan().account(MemoryUse.REVOCATIONS);
         this.logs = logs;
         this.metadata = metadata;
-        this.admin = request -> apis.ask(node, CREATE_TOPICS_VERSION, request);
+        this.admin = admin;
         this.isLoaded = topic() == null;
         this.mayBeLost = !isLoaded;
         this.minEndOffset = isLoaded ? 0 : 1;
@@ -123,23 +155,99 @@ public final class Revocations {
         return problems;
     }
 
-    public boolean isRevoked(Token token) {
-        if (revokedAtMs.isEmpty()) {
-            return false;
+    /** Returns true if this node may accept a token. */
+    public boolean isCurrent() {
+        return isLoaded && !isOutdated();
+    }
+
+    /** Returns true if this node may have missed revocations, or the deletion of an issuer, for too long. */
+    public boolean isOutdated() {
+        return steadyMs.getAsLong() - confirmedMs > MAX_AGE_MS;
+    }
+
+    /** Confirms the revocations regularly, until {@link #close}. */
+    public void keepCurrent() {
+        context.runOnContext(here -> confirm().onSuccess(isConfirmed -> {
+            if (!closed) {
+                context.setTimer(isConfirmed ? CONFIRM_INTERVAL_MS : RECONFIRM_INTERVAL_MS, due -> keepCurrent());
+            }
+        }));
+    }
+
+    /** Returns true if this node had all revocations at the time of the call. It never fails. */
+    Future<Boolean> confirm() {
+        long startMs = steadyMs.getAsLong();
+        if (closed || !metadata.standing().isCurrent()) {
+            return Future.succeededFuture(false);
         }
-        Long revokedAt = revokedAtMs.get(new User(token.maker(), token.holder()));
-        return (revokedAt != null && token.isEndedBy(revokedAt))
-                || token.issuedMs() <= revokedAtMs.getOrDefault(EVERYONE, Long.MIN_VALUE);
+        return readToEnd().map(error -> {
+            // Such a log commits no revocation, so a node that has followed it until then misses nothing new.
+            boolean isHalted = error == Errors.LEADER_NOT_AVAILABLE || error == Errors.OFFSET_NOT_AVAILABLE;
+            boolean isConfirmed =
+                    error == Errors.NONE || (isHalted && isLoaded && startMs - confirmedMs <= FAILOVER_MS);
+            if (isConfirmed) {
+                confirmedMs = startMs;
+            }
+            return isConfirmed;
+        });
     }
 
-    /** Returns a new token with the latest revocation of its holder, so that exactly the later ones end it. */
+    /**
+     * Waits briefly until this node has read all acknowledged revocations, which would end a token that it stamps
+     * earlier. Completes on the caller's context, and never fails.
+     */
+    public Future<?> catchUp() {
+        if (!metadata.standing().isCurrent()) {
+            return Future.succeededFuture();
+        }
+        return awaitOffset(0, CATCH_UP_MS).compose(loaded -> readToEnd());
+    }
+
+    private Future<Errors> readToEnd() {
+        TopicImage topic = topic();
+        if (topic == null) {
+            return Future.succeededFuture(Errors.NONE);
+        }
+        if (topic.partitions().getFirst().leader() == PartitionImage.NO_LEADER) {
+            return Future.succeededFuture(Errors.LEADER_NOT_AVAILABLE);
+        }
+        PartitionKey partition = PartitionKey.of(topic, 0);
+        ListOffsets.Part latest = new ListOffsets.Part(partition, ANY_EPOCH, ListOffsetsRequest.LATEST_TIMESTAMP);
+        return logs.ask(partition, new ListOffsets(Isolation.READ_COMMITTED, List.of(latest)))
+                .timeout(CATCH_UP_MS, TimeUnit.MILLISECONDS)
+                .map(reply -> reply.results().getFirst())
+                .compose(end -> end.error() == Errors.NONE
+                        ? awaitOffset(end.offset(), CATCH_UP_MS)
+                        : Future.succeededFuture(end.error()))
+                .otherwise(Errors.REQUEST_TIMED_OUT);
+    }
+
+    private Future<Errors> awaitOffset(long offset, long waitMs) {
+        if (isLoaded && readOffset >= offset) {
+            return Future.succeededFuture(Errors.NONE);
+        }
+        return waitMs <= 0 || closed
+                ? Future.succeededFuture(Errors.REQUEST_TIMED_OUT)
+                : vertx.timer(CATCH_UP_POLL_MS)
+                        .compose(due -> awaitOffset(offset, waitMs - CATCH_UP_POLL_MS))
+                        .otherwise(Errors.REQUEST_TIMED_OUT);
+    }
+
+    public boolean isRevoked(Token token) {
+        return revoked.isRevoked(token);
+    }
+
+    /** Returns a copy of a new token that ends with each revocation of its holder that this node has not read yet. */
     public Token stamp(Token token) {
-        return isLoaded
-                ? token.withKnownRevocation(revokedAtMs.getOrDefault(new User(token.maker(), token.holder()), 0L))
-                : token;
+        return revoked.stamp(token, readOffset);
     }
 
-    /** Returns true if further revocations must be rejected. Dropping an old one would make its tokens valid again. */
+    /** Makes later revocations at this node cover a verified token, even if the clock is set back. */
+    public void onAccepted(Token token) {
+        revoked.onAccepted(token);
+    }
+
+    /** Returns true if further revocations must be rejected. Dropping an old one would end the tokens of other users. */
     public boolean isFull() {
         return !memory.fits(USER_BYTES);
     }
@@ -171,35 +279,30 @@ public final class Revocations {
     }
 
     private Future<Void> revoke(User user) {
-        // The revocations of a user have rising times, even if the clock is set back.
-        long atMs = Math.max(System.currentTimeMillis(), revokedAtMs.getOrDefault(user, 0L) + 1);
-        byte[] value = JsonObject.of("issuer", user.maker, "name", user.name, "at", atMs)
+        long atMs = revoked.nextTimeMs(user, System.currentTimeMillis());
+        byte[] value = JsonObject.of("issuer", user.maker(), "name", user.name(), "at", atMs)
                 .toBuffer()
                 .getBytes();
-        return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).map(durable -> {
-            revokedAtMs.merge(user, atMs, Math::max);
+        return write(new NewRecord(0, null, value, List.of()), WRITE_ATTEMPTS).compose(offset -> {
+            revoked.add(user, atMs, offset);
             listeners.forEach(Runnable::run);
-            return durable;
+            return Future.succeededFuture();
         });
     }
 
-    private Future<Void> write(NewRecord record, int attempts) {
+    /** Returns the record's offset. */
+    private Future<Long> write(NewRecord record, int attempts) {
+        Function<String, Future<Long>> retry = reason -> attempts > 1 && !closed
+                ? vertx.timer(RETRY_MS).compose(due -> write(record, attempts - 1))
+                : Future.failedFuture(reason);
         TopicImage topic = topic();
-        Future<String> failure = topic == null
-                ? create()
+        return topic == null
+                ? create().compose(retry)
                 : new Publisher(logs)
                         .write(topic, List.of(record))
-                        .map(results -> results.getFirst().error() == null
-                                ? ""
-                                : results.getFirst().text());
-        return failure.compose(reason -> {
-            if (reason.isEmpty()) {
-                return Future.succeededFuture();
-            }
-            return attempts > 1 && !closed
-                    ? vertx.timer(RETRY_MS).compose(due -> write(record, attempts - 1))
-                    : Future.failedFuture(reason);
-        });
+                        .map(List::getFirst)
+                        .compose(it ->
+                                it.error() == null ? Future.succeededFuture(it.offset()) : retry.apply(it.text()));
     }
 
     /**
@@ -243,6 +346,7 @@ public final class Revocations {
     }
 
     private void follow() {
+        revoked.onReset(TokenReset.timeMs(metadata.image()));
         TopicImage topic = topic();
         if (topic != null && !closed && isFollowing.compareAndSet(false, true)) {
             PartitionKey partition = PartitionKey.of(topic, 0);
@@ -262,9 +366,14 @@ public final class Revocations {
         logs.ask(partition, replay.nextRequest(SteadyClock.nowMs()))
                 .compose(reply -> context.executeBlocking(
                         () -> {
+                            long before = replay.offset();
                             replay.onReply(reply, this::apply);
+                            if (reply instanceof ListOffsets.Reply && replay.offset() > before) {
+                                revoked.raiseFloor(replay.offset()); // the start of the log
+                            }
+                            readOffset = replay.offset();
                             purge();
-                            memory.set(USER_BYTES * revokedAtMs.size());
+                            memory.set(USER_BYTES * revoked.size());
                             return replay.isLoaded();
                         },
                         false))
@@ -293,7 +402,7 @@ public final class Revocations {
         isLoaded = false;
         mayBeLost = true;
         LOG.warn("{} has lost records; revoking all tokens that were issued until now", Token.REVOCATIONS_TOPIC);
-        revoke(EVERYONE).onComplete(written -> {
+        revoke(RevokedTokens.EVERYONE).onComplete(written -> {
             if (written.succeeded()) {
                 minEndOffset = 1;
             } else {
@@ -338,17 +447,17 @@ public final class Revocations {
 
     private void purge() {
         long nowMs = System.currentTimeMillis();
-        if (nowMs - purgedMs > PURGE_MS) {
+        if (Math.abs(nowMs - purgedMs) > PURGE_MS) {
             purgedMs = nowMs;
-            revokedAtMs.values().removeIf(ms -> nowMs - ms > RETENTION_MS);
+            revoked.dropBefore(nowMs - RETENTION_MS);
         }
     }
 
     private void apply(Record record) {
         try {
             JsonObject json = new JsonObject(UTF_8.decode(record.value()).toString());
-            revokedAtMs.merge(
-                    new User(json.getString("issuer"), json.getString("name")), json.getLong("at"), Math::max);
+            revoked.add(
+                    new User(json.getString("issuer"), json.getString("name")), json.getLong("at"), record.offset());
         } catch (RuntimeException garbled) {
             LOG.warn(
                     "skipped a record that is no revocation; topic={} offset={}",

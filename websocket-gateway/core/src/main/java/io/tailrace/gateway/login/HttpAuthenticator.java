@@ -3,6 +3,9 @@ package io.tailrace.gateway.login;
 
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
+import io.tailrace.gateway.access.Basis;
+import io.tailrace.gateway.access.Logout;
+import io.tailrace.gateway.access.Peer;
 import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
@@ -15,6 +18,8 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.Optional;
 import javax.net.ssl.SSLSession;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
@@ -32,9 +37,6 @@ public final class HttpAuthenticator {
      * The query parameter that can carry a token. It exists because a browser's EventSource cannot send custom headers.
      */
     public static final String TOKEN = "token";
-
-    private static final String REVOKED = "the token was revoked";
-    private static final String EXPIRED = "the token has expired; ask for a new one";
 
     private static final String ONLY_TOKENS = "this port is for browsers, and accepts only tokens";
     private static final String BASIC = "Basic ";
@@ -60,12 +62,12 @@ public final class HttpAuthenticator {
     private @Nullable Visitor last;
 
     /**
-     * A token cannot be verified yet, because this node has not loaded the revocations. It does not mean that the token
+     * A token cannot be verified yet, because this node may lack revocations. It does not mean that the token
      * is invalid.
      */
     public static final class NotReadyException extends RuntimeException {
         NotReadyException() {
-            super("this node has not read the revoked tokens yet; try again", null, false, false);
+            super(Logout.UNCONFIRMED.text(), null, false, false);
         }
     }
 
@@ -93,7 +95,7 @@ public final class HttpAuthenticator {
     public Visitor nobody(HttpServerRequest request) {
         SSLSession session = request.connection().sslSession();
         Visitor visitor =
-                Visitor.of(session == null ? KafkaPrincipal.ANONYMOUS : access.holder(session), request, access);
+                Visitor.of(session == null ? Peer.ANONYMOUS : access.peer(session, acceptsOnlyTokens), request, access);
         Visitor known = last;
         if (known != null && known.equals(visitor)) {
             return known;
@@ -108,12 +110,17 @@ public final class HttpAuthenticator {
      */
     public Future<Visitor> visitor(HttpServerRequest request) {
         String token = token(request);
-        if (!minds(token)) {
-            return Future.succeededFuture(nobody(request));
+        Visitor caller = nobody(request);
+        Logout untrusted = caller.peer().certificate().whyEnded();
+        if (untrusted != null) {
+            return Future.failedFuture(untrusted.text());
         }
-        String host = nobody(request).host();
+        if (!minds(token)) {
+            return Future.succeededFuture(caller);
+        }
+        String host = caller.host();
         if (token != null) {
-            return bearer(token, host)
+            return bearer(token, caller)
                     .onFailure(
                             why -> access.audit(AccessEvent.noLogin(host, "Bearer", String.valueOf(why.getMessage()))));
         }
@@ -123,22 +130,26 @@ public final class HttpAuthenticator {
         String header = request.headers().get(HttpHeaders.AUTHORIZATION);
         if (header == null && access.loginService().isPresent()) {
             return LoginResource.session(request)
-                    .map(session -> bearer(session, host))
+                    .map(session -> bearer(session, caller))
                     .orElseGet(() -> Future.failedFuture("log in: open the console, or send a token or a password"));
         }
         if (header == null || !begins(header, BASIC)) {
             return Future.failedFuture("a name and a password are needed, or a token");
         }
         String credentials = header.substring(BASIC.length()).strip();
-        KafkaPrincipal known = passwords.trusted(credentials);
+        PasswordCache.Entry known = passwords.trusted(credentials);
         if (known != null) {
-            return Future.succeededFuture(Visitor.of(known, request, access));
+            return Future.succeededFuture(loggedIn(known, caller));
         }
         return passwords
                 .verify(credentials)
-                .onSuccess(principal -> access.audit(AccessEvent.login(principal, host, "Basic")))
+                .onSuccess(user -> access.audit(AccessEvent.login(user.principal(), host, "Basic")))
                 .onFailure(why -> access.audit(AccessEvent.noLogin(host, "Basic", String.valueOf(why.getMessage()))))
-                .map(principal -> Visitor.of(principal, request, access));
+                .map(user -> loggedIn(user, caller));
+    }
+
+    private Visitor loggedIn(PasswordCache.Entry user, Visitor caller) {
+        return new Visitor(user.principal(), caller.host(), access).restingOn(user.password(), caller.peer());
     }
 
     /**
@@ -199,13 +210,15 @@ public final class HttpAuthenticator {
     }
 
     /** Verifies a token of this cluster or of the identity provider. A failure has a message for the client. */
-    public Future<Visitor> bearer(String token, String host) {
+    public Future<Visitor> bearer(String token, Visitor caller) {
+        String host = caller.host();
         Future<Visitor> bearer;
         if (Jwt.hasThreeParts(token) && !Jwt.isOne(token)) {
             bearer = access.bearer(token)
-                    .map(it -> new Visitor(it.principal(), host, access, Optional.empty(), it.untilMs()));
-        } else if (users.revocations().isLoaded()) {
-            bearer = verify(token).map(it -> Visitor.bearing(it, host, access));
+                    .map(it -> new Visitor(it.principal(), host, access, Optional.empty(), it.untilMs())
+                            .restingOn(it.key(), caller.peer()));
+        } else if (users.revocations().isCurrent()) {
+            bearer = verify(token, caller);
         } else {
             return Future.failedFuture(new NotReadyException());
         }
@@ -217,7 +230,8 @@ public final class HttpAuthenticator {
                         find(token).isPresent()));
     }
 
-    private Future<Token> verify(String text) {
+    private Future<Visitor> verify(String text, Visitor caller) {
+        Object version = access.credentialsVersion();
         Token token;
         try {
             token = open(text).orElse(null);
@@ -231,28 +245,75 @@ public final class HttpAuthenticator {
                             : ""));
         }
         if (token.untilMs() <= System.currentTimeMillis()) {
-            return Future.failedFuture(EXPIRED);
+            return Future.failedFuture(Logout.EXPIRED.text());
         }
-        return users.revocations().isRevoked(token) ? Future.failedFuture(REVOKED) : Future.succeededFuture(token);
+        if (users.revocations().isRevoked(token)) {
+            return Future.failedFuture(Logout.REVOKED.text());
+        }
+        if (!requiresLogin() && !mayActAs(token.user(), caller)) {
+            return Future.failedFuture(
+                    "this node verifies no token, so " + caller.peer().principal() + " may not use one of "
+                            + token.user() + "; set http.authentication=basic");
+        }
+        String account = token.user().equals(token.maker()) ? "" : access.accountId(token.user());
+        if (!token.account().isEmpty() && !token.account().equals(account)) {
+            return Future.failedFuture(Logout.ACCOUNT_CHANGED.text());
+        }
+        Basis maker = access.password(token.maker());
+        Basis basis = account.isEmpty() ? maker : maker.and(access.password(token.user()));
+        if (!version.equals(access.credentialsVersion())) {
+            return verify(text, caller); // The basis may be newer than the password that has signed the token.
+        }
+        if (requiresLogin()) {
+            users.revocations().onAccepted(token);
+        }
+        return Future.succeededFuture(
+                Visitor.bearing(token, caller.host(), access).restingOn(basis, caller.peer()));
+    }
+
+    /** Without a login, anyone can write a token. So it counts only if its sender could have requested it. */
+    private boolean mayActAs(String user, Visitor caller) {
+        KafkaPrincipal sender = caller.peer().principal();
+        return sender.getName().equals(user)
+                || access.allows(
+                        sender,
+                        caller.host(),
+                        AclOperation.CREATE_TOKENS,
+                        ResourceType.USER,
+                        new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user).toString());
     }
 
     /**
      * Returns why a client's login has ended since it was verified, or null while it lasts. Whatever outlives the check
-     * of its token calls this before it accepts or delivers anything.
+     * of its credentials calls this before it accepts or delivers anything.
      */
-    public @Nullable String whyLoggedOut(Visitor visitor) {
-        if (visitor.expiresInMs() == 0) {
-            return EXPIRED;
+    public @Nullable Logout whyLoggedOut(Visitor visitor) {
+        Logout ended = visitor.basis().whyEnded();
+        if (ended == null) {
+            ended = visitor.peer().certificate().whyEnded();
+        }
+        if (ended != null) {
+            return ended;
         }
         Token token = visitor.token().orElse(null);
-        return token != null && users.revocations().isRevoked(token) ? REVOKED : null;
+        if (token != null && users.revocations().isRevoked(token)) {
+            return Logout.REVOKED;
+        }
+        if (visitor.expiresInMs() == 0) {
+            return Logout.EXPIRED;
+        }
+        return token != null && users.revocations().isOutdated() ? Logout.UNCONFIRMED : null;
     }
 
     /** Returns true while the login of a request lasts. Otherwise it rejects the request. */
     boolean confirm(HttpServerRequest request, Visitor visitor) {
-        String reason = whyLoggedOut(visitor);
+        Logout reason = whyLoggedOut(visitor);
         if (reason != null && !request.response().headWritten()) {
-            unauthorized(request, reason);
+            if (reason == Logout.UNCONFIRMED) {
+                Answers.retryLater(request, 1_000, reason.text());
+            } else {
+                unauthorized(request, reason.text());
+            }
         }
         return reason == null;
     }
@@ -292,6 +353,9 @@ public final class HttpAuthenticator {
     }
 
     private void unauthorized(HttpServerRequest request, String reason) {
+        if (nobody(request).peer().certificate().whyEnded() != null) {
+            Answers.closeAfter(request); // Only a new connection can present another certificate.
+        }
         request.response().putHeader("www-authenticate", challenge(request));
         Answers.text(request.response(), UNAUTHORIZED, reason);
     }

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.Grant;
+import io.tailrace.gateway.access.Stamp;
 import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
@@ -106,6 +107,10 @@ public final class Jwt {
                 .put(
                         "grants",
                         new JsonArray(token.grants().stream().map(Jwt::json).toList()));
+        Stamp stamp = token.stamp();
+        if (stamp != null) {
+            claims.put(Stamp.FIELD, stamp.text());
+        }
         if (!token.name().isEmpty()) {
             claims.put("sub", token.name()).put("rate", token.rate());
         }
@@ -176,7 +181,9 @@ public final class Jwt {
                 TokenRequest.grants(claims),
                 TokenRequest.data(claims),
                 TokenRequest.rate(claims, name),
-                claims.any(Token.KNOWN_REVOCATION) instanceof Number known ? known.longValue() : Token.UNKNOWN);
+                claims.any(Token.KNOWN_REVOCATION) instanceof Number known ? known.longValue() : Token.UNKNOWN,
+                Stamp.parse(claims.any(Stamp.FIELD)),
+                "");
     }
 
     private static long timeMs(JsonFields claims, String name) {

@@ -4,11 +4,10 @@ package io.tailrace.gateway.login;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.gateway.access.Access;
+import io.tailrace.gateway.access.Basis;
 import io.vertx.core.Future;
-import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.LinkedHashMap;
-import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -17,18 +16,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Verifies the credentials of Basic authentication, which a client sends with every request.
  *
- * <p>A verified password is trusted for five seconds, so it still works for that long after it is changed. It is then
- * hashed again only if the user's stored credential has changed, because hashing delays a request by milliseconds.
+ * <p>A password is hashed again only if the user's credential has changed, because hashing delays a request by
+ * milliseconds.
  * Belongs to one event loop.
  */
 final class PasswordCache {
 
+    /** A request after this time counts as a new login for the audit. */
     private static final long TRUST_NS = TimeUnit.SECONDS.toNanos(5);
-    private static final int MAX_ENTRIES = 1_000;
-    private static final byte[] FINGERPRINT_LABEL = "password cache".getBytes(UTF_8);
 
-    /** @param fingerprint identifies the stored credential that the password has matched; empty if that is unknown */
-    private record Entry(KafkaPrincipal principal, Optional<ByteBuffer> fingerprint, long untilNs) {}
+    private static final int MAX_ENTRIES = 1_000;
+
+    /** @param password the credential that the password has matched */
+    record Entry(KafkaPrincipal principal, Basis password, long untilNs) {}
 
     private final Access access;
 
@@ -41,9 +41,11 @@ final class PasswordCache {
 
     /** Returns the user of credentials that are still trusted, or null if they must be verified. */
     @Nullable
-    KafkaPrincipal trusted(String credentials) {
+    Entry trusted(String credentials) {
         Entry known = entries.get(credentials);
-        return known != null && known.untilNs - System.nanoTime() > 0 ? known.principal : null;
+        return known != null && known.untilNs - System.nanoTime() > 0 && known.password.whyEnded() == null
+                ? known
+                : null;
     }
 
     /**
@@ -51,7 +53,7 @@ final class PasswordCache {
      *
      * @param credentials {@code name:password} in Base64
      */
-    Future<KafkaPrincipal> verify(String credentials) {
+    Future<Entry> verify(String credentials) {
         String pair;
         try {
             pair = new String(Base64.getDecoder().decode(credentials), UTF_8);
@@ -60,28 +62,27 @@ final class PasswordCache {
         }
         int colon = pair.indexOf(':');
         String user = pair.substring(0, Math.max(0, colon));
-        Optional<ByteBuffer> before = fingerprint(user);
         Entry known = entries.get(credentials);
-        if (known != null && before.isPresent() && before.equals(known.fingerprint)) {
-            return trust(credentials, user, before);
+        if (known != null && known.password.whyEnded() == null) {
+            return trust(credentials, user, known.password);
         }
-        // If the stored credential changes during the check, the password may have matched either one.
-        return access.verifyPassword(user, pair.substring(colon + 1))
-                .compose(isRight -> isRight
-                        ? trust(credentials, user, before.equals(fingerprint(user)) ? before : Optional.empty())
-                        : Future.failedFuture("wrong name or password"));
+        Basis before = access.password(user);
+        return access.verifyPassword(user, pair.substring(colon + 1)).compose(isRight -> {
+            if (!isRight) {
+                return Future.failedFuture("wrong name or password");
+            }
+            // If the credential has changed during the check, the password may have matched either one.
+            return before.whyEnded() == null ? trust(credentials, user, before) : verify(credentials);
+        });
     }
 
-    private Optional<ByteBuffer> fingerprint(String user) {
-        return access.sign(user, FINGERPRINT_LABEL).map(ByteBuffer::wrap);
-    }
-
-    private Future<KafkaPrincipal> trust(String credentials, String user, Optional<ByteBuffer> fingerprint) {
-        KafkaPrincipal principal = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user);
-        entries.putLast(credentials, new Entry(principal, fingerprint, System.nanoTime() + TRUST_NS));
+    private Future<Entry> trust(String credentials, String user, Basis password) {
+        Entry entry =
+                new Entry(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user), password, System.nanoTime() + TRUST_NS);
+        entries.putLast(credentials, entry);
         if (entries.size() > MAX_ENTRIES) {
             entries.pollFirstEntry();
         }
-        return Future.succeededFuture(principal);
+        return Future.succeededFuture(entry);
     }
 }

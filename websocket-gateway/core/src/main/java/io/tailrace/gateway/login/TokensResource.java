@@ -57,10 +57,29 @@ public record TokensResource(Access access, Revocations revocations) {
                             + " For an end user without access rules, send \"name\" in place of \"user\"");
             return;
         }
+        revocations.catchUp().onSuccess(done -> {
+            try {
+                issue(ctx, maker, user, request);
+            } catch (RuntimeException failure) {
+                ctx.fail(failure);
+            }
+        });
+    }
+
+    private void issue(RoutingContext ctx, Visitor maker, String user, TokenRequest request) {
+        if (!Answers.confirmLogin(ctx)) {
+            return;
+        }
+        if (!revocations.isLoaded()) {
+            Answers.retryLater(ctx.request(), 1_000, "this node has not read the revoked tokens yet; try again");
+            return;
+        }
+        String own = maker.principal().getName();
         long nowMs = System.currentTimeMillis();
         long untilMs = nowMs + TimeUnit.SECONDS.toMillis(request.seconds());
         Token made = revocations.stamp(
-                new Token(own, user, request.name(), nowMs, untilMs, request.grants(), request.data(), request.rate()));
+                new Token(own, user, request.name(), nowMs, untilMs, request.grants(), request.data(), request.rate())
+                        .withAccount(user.equals(own) ? "" : access.accountId(user)));
         Optional<String> token = made.hasFirstFormat() ? made.seal(access) : Jwt.sign(made, access);
         if (token.isEmpty()) {
             refuseWithoutPassword(ctx, own);

@@ -29,6 +29,6 @@ public interface KeepAliveConnection {
     /** Asks the client to continue at another node. It is served until it closes this connection. */
     default void move(MoveRequest request) {}
 
-    /** Closes the connection if its token has expired or was revoked, and ends what the ACLs no longer allow. */
+    /** Closes the connection if its login has ended, and ends what the ACLs no longer allow. */
     default void recheck() {}
 }

@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -23,6 +24,7 @@ public final class PingTimer {
     private static final long NO_TIMER = -1;
     private static final long RECHECK_MS = 100;
     private static final int RECHECKS_PER_STEP = 5_000;
+    private static final int TICKS_PER_WATCH = 5;
 
     private final Vertx vertx;
     private final int most;
@@ -41,6 +43,9 @@ public final class PingTimer {
 
     /** The number of groups that must still be rechecked. */
     private int uncheckedTicks;
+
+    private Supplier<Object> watched = () -> "";
+    private Object lastWatched = "";
 
     /**
      * @param most the maximum number of connections
@@ -83,6 +88,18 @@ public final class PingTimer {
     void tick(long nowMs) {
         tick = (tick + 1) % TICKS;
         List.copyOf(rounds.get(tick)).forEach(connection -> connection.pingTimer(nowMs));
+        if (tick % TICKS_PER_WATCH == 0) {
+            Object now = watched.get();
+            if (!now.equals(lastWatched)) {
+                recheck();
+            }
+            lastWatched = now;
+        }
+    }
+
+    /** Polls a value while there are connections, and calls {@link #recheck} whenever it has changed. */
+    public void watch(Supplier<Object> value) {
+        watched = value;
     }
 
     /**
@@ -106,7 +123,7 @@ public final class PingTimer {
     }
 
     /**
-     * Makes every connection check whether its token was revoked. The check is delayed by a tenth of a second, so that
+     * Makes every connection check whether its login has ended. The check is delayed by a tenth of a second, so that
      * one check covers many revocations. Many connections take several such steps.
      */
     public void recheck() {

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -34,18 +35,27 @@ public final class Audience {
     private static final int MAX_TEXT_CHARS = 200;
     private static final long TIMEOUT_MS = 2_000;
     private static final String LOAD = "load";
+    private static final String KAFKA = "kafka";
 
     private final Vertx vertx;
     private final int nodeId;
     private final MetadataView metadata;
     private final LongAdder connections = new LongAdder();
     private final Connections open;
+    private final Function<String, Future<Integer>> kafka;
     private final Map<String, Integer> subscriptions = new ConcurrentHashMap<>();
     private final Deque<JsonObject> rejections = new ArrayDeque<>();
     private long rejectedTokens;
     private volatile Supplier<JsonObject> load = this::report;
 
+    /** Creates the audience of a node without Kafka listeners. */
     public Audience(Vertx vertx, int nodeId, MetadataView metadata) {
+        this(vertx, nodeId, metadata, user -> Future.succeededFuture(0));
+    }
+
+    /** @param kafka closes a user's Kafka connections on this node, and returns their number */
+    public Audience(Vertx vertx, int nodeId, MetadataView metadata, Function<String, Future<Integer>> kafka) {
+        this.kafka = kafka;
         this.vertx = vertx;
         this.nodeId = nodeId;
         this.metadata = metadata;
@@ -56,10 +66,28 @@ public final class Audience {
 
     private void onRequest(Message<Object> request) {
         if (request.body() instanceof JsonObject query) {
-            open.answer(query).onSuccess(request::reply).onFailure(why -> request.fail(0, why.toString()));
+            answer(query).onSuccess(request::reply).onFailure(why -> request.fail(0, why.toString()));
         } else {
             request.reply(LOAD.equals(request.body()) ? load.get() : report());
         }
+    }
+
+    private Future<JsonObject> answer(JsonObject query) {
+        String user = query.getString(KAFKA);
+        return user == null
+                ? open.answer(query)
+                : kafka.apply(user).compose(closed -> open.answer(query).map(it -> it.put(KAFKA, closed)));
+    }
+
+    /**
+     * Closes the connections of a user of the cluster at one node, in all protocols, and returns their number. It fails
+     * if the node does not respond, or runs a release before 0.7.0.
+     */
+    public static Future<Integer> disconnect(Vertx vertx, int node, String user) {
+        return request(vertx, node, Connections.disconnect(user, "User:" + user).put(KAFKA, user))
+                .compose(it -> it.containsKey(KAFKA)
+                        ? Future.succeededFuture(it.getInteger(KAFKA) + it.getInteger("total"))
+                        : Future.failedFuture("node " + node + " cannot close Kafka connections"));
     }
 
     /** Sets this node's response to {@link #load}. */
@@ -150,6 +178,10 @@ public final class Audience {
     }
 
     private Future<JsonObject> request(int node, Object body) {
+        return request(vertx, node, body);
+    }
+
+    private static Future<JsonObject> request(Vertx vertx, int node, Object body) {
         return vertx.eventBus()
                 .<JsonObject>request(Addresses.audience(node), body, new DeliveryOptions().setSendTimeout(TIMEOUT_MS))
                 .map(Message::body);

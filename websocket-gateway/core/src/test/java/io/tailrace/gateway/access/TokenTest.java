@@ -46,6 +46,12 @@ final class TokenTest {
     }
 
     @Test
+    void keepsItsStampAndAccount() {
+        Token token = token(null).withStamp(new Stamp(1, 2, 3)).withAccount("id");
+        assertThat(Token.open(token.seal(ACCESS).orElseThrow(), ACCESS)).contains(token);
+    }
+
+    @Test
     void opensATokenOfRelease66cc1406() {
         String fields = "{'by':'shop','user':'mira','until':5,'keyTopics':['chat'],'reads':true,'writes':true,"
                 + "'keys':['mira'],'beginnings':['room7/'],'data':{'a':'é'}}";

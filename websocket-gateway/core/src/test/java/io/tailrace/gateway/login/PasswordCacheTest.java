@@ -5,11 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.gateway.access.Access;
+import io.tailrace.gateway.access.Basis;
+import io.tailrace.gateway.access.Logout;
 import io.vertx.core.Future;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -47,11 +48,11 @@ final class PasswordCacheTest {
     }
 
     @Test
-    void aUserWithoutAStoredCredentialIsAlwaysChecked() {
-        users.areStored = false;
+    void aRecentlyVerifiedPasswordIsNotTrustedAfterItsChange() {
+        String credentials = Base64.getEncoder().encodeToString("ann:first".getBytes(UTF_8));
         assertThat(accepts("ann:first")).isTrue();
         users.passwords.put("ann", "second");
-        assertThat(accepts("ann:first")).isFalse();
+        assertThat(cache.trusted(credentials)).isNull();
     }
 
     @Test
@@ -70,7 +71,7 @@ final class PasswordCacheTest {
 
     private static final class Users implements Access {
         private final Map<String, String> passwords = new HashMap<>(Map.of("ann", "first"));
-        private boolean areStored = true;
+
         private Runnable beforeHash = () -> {};
         private int hashes;
 
@@ -81,8 +82,9 @@ final class PasswordCacheTest {
         }
 
         @Override
-        public Optional<byte[]> sign(String user, byte[] text) {
-            return Optional.ofNullable(areStored ? passwords.get(user) : null).map(it -> it.getBytes(UTF_8));
+        public Basis password(String user) {
+            String present = passwords.get(user);
+            return () -> present != null && present.equals(passwords.get(user)) ? null : Logout.ACCOUNT_CHANGED;
         }
 
         @Override

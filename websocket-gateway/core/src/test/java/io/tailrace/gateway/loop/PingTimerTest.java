@@ -4,8 +4,10 @@ package io.tailrace.gateway.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Vertx;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -20,7 +22,13 @@ final class PingTimerTest {
     private int seen;
 
     private final class Connection implements KeepAliveConnection {
+        private final CompletableFuture<Boolean> rechecked = new CompletableFuture<>();
         private int times;
+
+        @Override
+        public void recheck() {
+            rechecked.complete(true);
+        }
 
         @Override
         public void pingTimer(long nowMs) {
@@ -60,6 +68,19 @@ final class PingTimerTest {
         assertThat(connections)
                 .allSatisfy(connection -> assertThat(connection.times).isEqualTo(1));
         assertThat(most).isLessThan(100); // twenty on average
+    }
+
+    @Test
+    void rechecksIdleConnectionsWhenTheWatchedValueChanges() {
+        Connection idle = new Connection();
+        vertx.runOnContext(here -> {
+            pingTimer.add(idle);
+            pingTimer.watch(() -> "changed");
+            for (int tick = 0; tick < 5; tick++) {
+                pingTimer.tick(0);
+            }
+        });
+        assertThat(idle.rechecked).succeedsWithin(Duration.ofMinutes(1));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.tailrace.gateway.durable;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.gateway.access.Logout;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.OriginPolicy;
@@ -114,10 +115,10 @@ record StreamAccess(LoopDependencies shared, OriginPolicy origins) {
         return destination != null && CODE.matcher(destination).matches();
     }
 
+    /** Returns true if the client's token, user or certificate was taken away. */
     static boolean isRevoked(LoopDependencies shared, Visitor visitor) {
-        return visitor.token()
-                .filter(shared.loop().users().revocations()::isRevoked)
-                .isPresent();
+        Logout reason = shared.authenticator().whyLoggedOut(visitor);
+        return reason != null && reason.isRemoval();
     }
 
     /** Returns true if the client may send this request, and otherwise rejects it. */

@@ -4,6 +4,7 @@ package io.tailrace.gateway.websocket;
 import io.netty.buffer.ByteBuf;
 import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.access.GroupedPrincipal;
+import io.tailrace.gateway.access.Logout;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.frames.FrameSocket;
 import io.tailrace.gateway.frames.FrameWriter;
@@ -346,7 +347,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
         }
         Optional<Future<Visitor>> bearer = hello.token()
                 .filter(token -> shared.authenticator().minds(token))
-                .map(token -> shared.authenticator().bearer(token, visitor.host()));
+                .map(token -> shared.authenticator().bearer(token, visitor));
         if (bearer.isEmpty() || bearer.get().isComplete()) {
             welcome(hello, bearer);
             return;
@@ -413,9 +414,12 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     /** Returns true while the login lasts. Otherwise it closes the connection. */
     private boolean confirmLogin() {
-        String reason = isTurnedAway ? null : shared.authenticator().whyLoggedOut(visitor);
-        if (reason != null) {
-            turnAway(reason);
+        Logout reason = isTurnedAway ? null : shared.authenticator().whyLoggedOut(visitor);
+        if (reason == Logout.UNCONFIRMED) {
+            isTurnedAway = true;
+            drain(NOT_READY_MS);
+        } else if (reason != null) {
+            turnAway(reason.text());
         }
         return !isTurnedAway;
     }

@@ -13,6 +13,7 @@ import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
+import io.tailrace.cluster.metadata.TokenReset;
 import io.tailrace.cluster.metadata.codec.ImageSnapshot;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -100,6 +101,7 @@ public final class RestoredCluster {
         long firstProducerId =
                 Math.max(ProducerIdRanges.firstAbove(old.nextProducerId()), (nowMs - ORIGIN_MS) * PRODUCER_IDS_PER_MS);
         records.add(new MetadataRecord.ProducerIdsAllocated(-1, -1, firstProducerId));
+        records.add(TokenReset.after(old, nowMs));
         return records;
     }
 
