@@ -8,6 +8,9 @@ import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -28,6 +31,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 /** Carries Ratis' own messages over a {@link PeerTransport}. */
 final class QuorumRpc implements RaftServerRpc {
 
+    /** A request that takes longer waits for a hanging disk. */
+    private static final long DRAIN_TIMEOUT_MS = 5_000;
+
     private final RpcType type;
     private final RaftServer server;
     private final PeerTransport transport;
@@ -38,6 +44,11 @@ final class QuorumRpc implements RaftServerRpc {
     private final LostLeader lostLeader;
     private final FirstElection firstElection;
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
+
+    /** Each request of another node holds the read lock. */
+    private final ReadWriteLock serving = new ReentrantReadWriteLock();
+
+    private volatile boolean isDraining;
     private boolean open;
 
     QuorumRpc(
@@ -93,6 +104,18 @@ final class QuorumRpc implements RaftServerRpc {
 
         @Override
         public byte[] receive(Kind kind, byte[] request) throws IOException {
+            serving.readLock().lock();
+            try {
+                if (isDraining) {
+                    throw new IOException("this node is stopping");
+                }
+                return dispatch(kind, request);
+            } finally {
+                serving.readLock().unlock();
+            }
+        }
+
+        private byte[] dispatch(Kind kind, byte[] request) throws IOException {
             return switch (kind) {
                 case REQUEST_VOTE -> vote(RequestVoteRequestProto.parseFrom(request));
                 case APPEND_ENTRIES -> append(AppendEntriesRequestProto.parseFrom(request));
@@ -106,6 +129,21 @@ final class QuorumRpc implements RaftServerRpc {
         @Override
         public void lostConnection() {
             lostLeader.look();
+        }
+    }
+
+    /**
+     * Rejects further requests, and waits for those in progress. Ratis (3.3.0) closes its threads and files before its
+     * transport, and would report each such request as a failure of the log.
+     */
+    void drain() {
+        isDraining = true;
+        try {
+            if (serving.writeLock().tryLock(DRAIN_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
+                serving.writeLock().unlock();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 

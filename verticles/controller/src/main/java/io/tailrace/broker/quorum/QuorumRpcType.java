@@ -18,12 +18,14 @@ public final class QuorumRpcType implements RpcType {
 
     private static final String TRANSPORT = "tailrace.transport";
     private static final String KEPT = "tailrace.kept";
+    private static final String JOINING = "tailrace.joining";
     private static final String ADDRESS = "tailrace.address";
 
-    static Parameters parameters(PeerTransport transport, KeptVote kept, String address) {
+    static Parameters parameters(PeerTransport transport, KeptVote kept, JoiningMembers joining, String address) {
         Parameters parameters = new Parameters();
         parameters.put(TRANSPORT, transport, PeerTransport.class);
         parameters.put(KEPT, kept, KeptVote.class);
+        parameters.put(JOINING, joining, JoiningMembers.class);
         parameters.put(ADDRESS, address, String.class);
         return parameters;
     }
@@ -38,11 +40,13 @@ public final class QuorumRpcType implements RpcType {
         PeerTransport transport = parameters.getNonNull(TRANSPORT, PeerTransport.class);
         KeptVote kept = parameters.getNonNull(KEPT, KeptVote.class);
         String address = parameters.getNonNull(ADDRESS, String.class);
+        JoiningMembers joining = parameters.getNonNull(JOINING, JoiningMembers.class);
         SlowFollowers slow = new SlowFollowers();
         return new ServerFactory() {
             @Override
             public LogAppender newLogAppender(RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
                 slow.add(follower);
+                joining.add(follower, division.getRaftConf());
                 return ServerFactory.super.newLogAppender(division, leader, follower);
             }
 

@@ -40,7 +40,6 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
-import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -91,15 +90,13 @@ public final class RatisMetadataLog implements MetadataLog {
     private final ExecutorService caller;
 
     private final AtomicLong nextCall = new AtomicLong();
+    private final JoiningMembers joining = new JoiningMembers();
     private final RaftGroupId groupId;
     private volatile @Nullable RaftServer server;
     private volatile @Nullable QuorumStateMachine machine;
 
     /** The voters of the last configuration that was asked for. Each round of pings needs them. */
     private volatile @Nullable Voters knownVoters;
-
-    /** The last term in which this node, as leader, admitted an observer. */
-    private volatile long observerLetInAtTerm = -1;
 
     /** True once Ratis has read its files. It cannot describe its state before that. */
     private volatile boolean open;
@@ -132,8 +129,8 @@ public final class RatisMetadataLog implements MetadataLog {
                 .setGroup(RaftGroup.valueOf(groupId, peers()))
                 .setStateMachine(applying)
                 .setProperties(RatisSettings.of(config))
-                .setParameters(
-                        QuorumRpcType.parameters(transport, kept, config.self().address()))
+                .setParameters(QuorumRpcType.parameters(
+                        transport, kept, joining, config.self().address()))
                 // Formats the storage only if it does not exist.
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
@@ -384,7 +381,6 @@ public final class RatisMetadataLog implements MetadataLog {
                 voters.add(joiner);
             } else {
                 observers.add(joiner);
-                observerLetInAtTerm = term();
             }
             return Optional.of(arguments(conf, voters, observers));
         });
@@ -495,28 +491,15 @@ public final class RatisMetadataLog implements MetadataLog {
             if (wanted.isEmpty()) {
                 return CompletableFuture.completedFuture(null);
             }
+            joining.settle(division.getRaftConf());
             Candidacy candidacy = new Candidacy(running, running.getServerRpc()::requestVote);
             return MajorityCheck.run(division, candidacy, wanted.get().getServersInNewConf())
                     .thenCompose(confirmed -> ask(() -> running.setConfigurationAsync(new SetConfigurationRequest(
                             client, running.getId(), groupId, nextCall.getAndIncrement(), wanted.get()))))
-                    .thenAccept(RatisMetadataLog::succeeded)
-                    .exceptionallyCompose(this::notCaughtUp);
+                    .thenAccept(RatisMetadataLog::succeeded);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
-    }
-
-    /**
-     * Handles a failed change of members: resigns if the change timed out and this leader has admitted an observer.
-     * Ratis (3.3.0) waits for all observers that a leader has admitted, so a dead one blocks the change, and afterwards
-     * the leader stops replicating to all of them. A new leader resumes that.
-     */
-    private CompletionStage<Void> notCaughtUp(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        CompletionStage<Void> failed = CompletableFuture.failedFuture(failure);
-        return cause instanceof ReconfigurationTimeoutException && observerLetInAtTerm == term()
-                ? resign().handle((done, refused) -> null).thenCompose(any -> failed)
-                : failed;
     }
 
     /**
@@ -542,6 +525,9 @@ public final class RatisMetadataLog implements MetadataLog {
             applying.closing();
         }
         if (running != null) {
+            if (running.getServerRpc() instanceof QuorumRpc rpc) {
+                rpc.drain();
+            }
             try {
                 running.close();
             } catch (IOException e) {

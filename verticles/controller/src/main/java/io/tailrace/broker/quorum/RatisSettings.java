@@ -70,7 +70,9 @@ final class RatisSettings {
         // A leader sends a heartbeat every half of the minimum timeout.
         RaftServerConfigKeys.Rpc.setTimeoutMin(it, ms(config.silenceMs()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(it, ms(config.silenceMs() + JITTER_MS));
-        RaftServerConfigKeys.setStagingTimeout(it, ms(Math.max(STAGING_MS, config.silenceMs() * 3 / 2)));
+        // Ratis counts a joining node as silent for the longest election timeout before it has sent it anything.
+        RaftServerConfigKeys.setStagingTimeout(
+                it, ms(config.silenceMs() + JITTER_MS + Math.max(STAGING_MS, config.silenceMs())));
         // How long the leader waits before it retries an unreachable voter.
         RaftServerConfigKeys.Rpc.setSleepTime(it, ms(100));
         // The first election timeout is short. A sole voter need not wait at all. With several, FirstElection has

@@ -232,10 +232,24 @@ class QuorumMembersTest {
         }
     }
 
-    /**
-     * The leader that admitted it would wait for it with all other joining nodes, so another node has to lead. A node that responded within the
-     * election timeout is not missed, so that timeout is shorter here than the stop of a node.
-     */
+    /** A sole voter has no successor that would resume the replication. Node 3 does not run. */
+    @Test
+    void aFailedJoinCutsNoObserverOff() throws Exception {
+        try (TestQuorum quorum = new TestQuorum(dir, 500)) {
+            quorum.startOneAndThoseThatMayJoin(2);
+            quorum.admit(2, 0);
+            quorum.append("a");
+            quorum.awaitTexts(2, "a");
+
+            assertThat(failureOf(quorum.log(1).admit(3, "dir3", voter(3).address(), 3)))
+                    .contains("NOPROGRESS");
+
+            quorum.append("b");
+            quorum.awaitTexts(2, "a", "b");
+        }
+    }
+
+    /** Ratis misses a node only after the election timeout, so that is shorter here than the stop of a node. */
     @Test
     void aDeadObserverBlocksNoOtherNode() throws Exception {
         try (TestQuorum quorum = new TestQuorum(dir, 500)) {
@@ -245,12 +259,10 @@ class QuorumMembersTest {
             }
             quorum.append("a");
             quorum.awaitTexts(4, "a");
-            int leader = quorum.leaderId();
             quorum.stop(4);
 
             quorum.admit(5, 3);
 
-            assertThat(quorum.leaderId()).isNotEqualTo(leader);
             assertThat(ids(quorum.view().observers())).containsExactly(4, 5);
             quorum.append("b");
             quorum.awaitTexts(5, "a", "b");
