@@ -201,8 +201,10 @@ public final class Broker {
     private Future<Void> giveUp(Throwable failure) {
         Future<Void> stopped = stop();
         stopped.timeout(SLOW_STOP_MS, TimeUnit.MILLISECONDS)
-                .onFailure(slow -> LOG.error(
-                        "node={} cannot start, and stops: {}", config.node().id(), failure.toString()));
+                .onFailure(slow -> LOG.warn(
+                        "node={} cannot start, and is slow to stop: {}",
+                        config.node().id(),
+                        failure.toString()));
         return stopped.timeout(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .onFailure(stuck ->
                         LOG.error("node={} does not stop", config.node().id(), stuck));
@@ -212,12 +214,13 @@ public final class Broker {
         clusterPort.membership().ifPresent(it -> vertx.setTimer(MAX_MEMBERSHIP_DELAY_MS, late -> it.begin()));
         Metronome.setPeriodic(vertx, RECLAIM_MS, core.memory::reclaim);
         return core.start(List.of(
-                Component.starting("stamps of the directories", this::stampStart),
+                Component.starting("stamps of the directories", this::stampStart)
+                        .uninterruptible(),
                 core.health.component(storage.space()),
-                new Component("listeners", this::listen, this::closeListeners),
+                new Component("listeners", this::listen, this::closeListeners).uninterruptible(),
                 Component.starting("membership", this::joinMembership),
                 Component.verticles("JMX", vertx, this::startJmx),
-                new Component("gateway", this::startGateway, this::stopGateway),
+                new Component("gateway", this::startGateway, this::stopGateway).uninterruptible(),
                 Component.starting("certificate renewal", () -> certificates.start(vertx, core.live))));
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.broker;
 import io.vertx.core.Deployable;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,9 +34,22 @@ record Component(String name, Supplier<Future<?>> start, Supplier<Future<?>> sto
     static Component verticles(String name, Vertx vertx, Function<Consumer<String>, Future<?>> deploy) {
         List<String> ids = new CopyOnWriteArrayList<>();
         return new Component(
+                        name,
+                        () -> deploy.apply(ids::add),
+                        () -> Future.join(ids.stream().map(vertx::undeploy).toList()))
+                .uninterruptible();
+    }
+
+    /**
+     * Returns this component with a stop that waits for the end of its start, which therefore must not wait for other
+     * nodes. Each deployment needs that: if Vert.x closes while a verticle starts, it never stops that verticle.
+     */
+    Component uninterruptible() {
+        Promise<Void> settled = Promise.promise();
+        return new Component(
                 name,
-                () -> deploy.apply(ids::add),
-                () -> Future.join(ids.stream().map(vertx::undeploy).toList()));
+                () -> Future.succeededFuture().compose(now -> start.get()).andThen(done -> settled.complete()),
+                () -> settled.future().compose(now -> stop.get()));
     }
 
     /** Returns this component, or one that does nothing. */

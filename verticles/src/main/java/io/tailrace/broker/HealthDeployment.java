@@ -98,7 +98,7 @@ final class HealthDeployment implements HealthSources {
     }
 
     Component component(DiskSpace disks) {
-        return new Component("health", () -> start(disks), this::stop);
+        return new Component("health", () -> start(disks), this::stop).uninterruptible();
     }
 
     private Future<?> start(DiskSpace disks) {

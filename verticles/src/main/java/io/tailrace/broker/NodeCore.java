@@ -229,7 +229,7 @@ public final class NodeCore {
                                 () -> new TwoVotersWarning(metadata.view()::voters),
                                 new DeploymentOptions())
                         .onlyIf(config.cluster().isClustered()),
-                Component.starting("APIs", this::startApis));
+                Component.starting("APIs", this::startApis).uninterruptible());
     }
 
     /** Starts the node. If this fails, the caller must call {@link #stop}. */
@@ -359,7 +359,7 @@ public final class NodeCore {
             started.add(vertx.deployVerticle(new GroupCoordinatorVerticle(shard, groupDeps))
                     .onSuccess(deployed::accept));
         }
-        return Future.all(started);
+        return Future.join(started);
     }
 
     private TransactionCoordinatorVerticle transactions() {

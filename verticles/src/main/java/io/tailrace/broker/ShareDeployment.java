@@ -43,6 +43,6 @@ record ShareDeployment(
             started.add(vertx.deployVerticle(new SharePartitionsVerticle(shard, deps))
                     .onSuccess(deployed::accept));
         }
-        return Future.all(started);
+        return Future.join(started);
     }
 }

@@ -3,10 +3,15 @@ package io.tailrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Deployable;
+import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class LifecycleTest {
@@ -43,6 +48,46 @@ final class LifecycleTest {
 
         assertThat(started.failed()).isTrue();
         assertThat(events).containsExactly("start a", "stop a");
+    }
+
+    @Test
+    void stopsAVerticleThatWasStillStarting() {
+        Vertx vertx = Vertx.vertx();
+        try {
+            Promise<Void> slow = Promise.promise();
+            Deployable verticle = new VerticleBase() {
+                @Override
+                public Future<?> start() {
+                    return slow.future();
+                }
+
+                @Override
+                public Future<?> stop() {
+                    return record("stop b", DONE);
+                }
+            };
+            lifecycle.start(List.of(
+                    component("a", DONE, DONE),
+                    Component.verticle("b", vertx, () -> verticle, new DeploymentOptions())));
+
+            Future<Void> stopped = lifecycle.stop();
+            slow.complete();
+            stopped.await();
+
+            assertThat(events).containsExactly("start a", "stop b", "stop a");
+        } finally {
+            vertx.close().await();
+        }
+    }
+
+    @Test
+    void stopsAnUninterruptibleComponentWhoseStartHasThrown() {
+        Component broken =
+                new Component("a", () -> Optional.<Future<?>>empty().orElseThrow(), () -> record("stop a", DONE));
+
+        assertThat(lifecycle.start(List.of(broken.uninterruptible())).failed()).isTrue();
+        assertThat(lifecycle.stop().succeeded()).isTrue();
+        assertThat(events).containsExactly("stop a");
     }
 
     private Component component(String name, Future<?> start, Future<?> stop) {

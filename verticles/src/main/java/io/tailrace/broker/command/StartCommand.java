@@ -47,7 +47,11 @@ final class StartCommand {
                 LOG.warn("{} does nothing: set TAILRACE_LOG_LEVEL, or -Dlogback.configurationFile", variable);
             }
         }
-        Broker broker = serve(config);
+        Broker broker = start(config);
+        Thread stop = new Thread(() -> stop(broker), "stop");
+        // The hook comes first, because a script may send its signal as soon as it sees the banner.
+        changeHooks(() -> Runtime.getRuntime().addShutdownHook(stop));
+        printBanner(config, broker);
         if (ConfigLoader.readsKafkaVariables(System.getenv())) {
             // Testcontainers and other tools wait for one of these two texts of Kafka's log.
             String started = "Transitioning from RECOVERY to RUNNING. Kafka Server started";
@@ -58,26 +62,41 @@ final class StartCommand {
             }
         }
         RunningBrokers.announce();
-        Thread stop = new Thread(() -> stop(broker), "stop");
-        Runtime.getRuntime().addShutdownHook(stop);
         Throwable reason = await(broker.broken());
         LOG.error("stopping the node after a fatal error", reason);
-        Runtime.getRuntime().removeShutdownHook(stop);
+        changeHooks(() -> Runtime.getRuntime().removeShutdownHook(stop));
         stop(broker);
         return 1;
     }
 
+    /** Never returns if a signal is already ending the process. */
+    private static void changeHooks(Runnable change) throws InterruptedException {
+        try {
+            change.run();
+        } catch (IllegalStateException shuttingDown) {
+            Thread.currentThread().join();
+        }
+    }
+
     /** Starts a node, waits until it serves, and prints the banner. */
     static Broker serve(BrokerConfig config) throws InterruptedException {
+        Broker broker = start(config);
+        printBanner(config, broker);
+        return broker;
+    }
+
+    private static Broker start(BrokerConfig config) throws InterruptedException {
         Preflight.check(config).forEach(LOG::warn);
         JvmSummary.log();
-        Broker broker = started(Broker.start(config));
+        return started(Broker.start(config));
+    }
+
+    private static void printBanner(BrokerConfig config, Broker broker) {
         if (config.node().logsJson()) {
             LOG.info("{}", Banner.line(config, broker.ports()));
         } else {
             Banner.print(config, broker.ports(), ProcessHandle.current().pid() == 1, System.out);
         }
-        return broker;
     }
 
     /**

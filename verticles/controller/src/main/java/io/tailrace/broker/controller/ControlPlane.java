@@ -66,7 +66,7 @@ public final class ControlPlane {
     private final ControllerClient client;
     private final MetadataLog log;
     private final ConfigPolicy policy;
-    private volatile String deploymentId = "";
+    private volatile Future<String> deployment = Future.failedFuture("not started");
     private volatile @Nullable Heartbeat heartbeat;
 
     private volatile Optional<LoadReport> load = Optional.empty();
@@ -110,12 +110,13 @@ public final class ControlPlane {
 
     /** Opens the metadata log and waits until some node leads it. Fails if the log cannot be opened, or belongs to another cluster. */
     public Future<Void> start() {
-        return vertx.deployVerticle(verticle)
-                .onSuccess(id -> {
-                    deploymentId = id;
-                    detector.serve();
-                })
-                .compose(id -> verticle.controllerKnown());
+        Future<String> deployed = vertx.deployVerticle(verticle).andThen(done -> {
+            if (done.succeeded()) {
+                detector.serve();
+            }
+        });
+        deployment = deployed;
+        return deployed.compose(id -> verticle.controllerKnown());
     }
 
     /**
@@ -303,9 +304,12 @@ public final class ControlPlane {
         if (beating != null) {
             beating.stop();
         }
-        if (deploymentId.isEmpty()) {
-            return Future.succeededFuture();
-        }
+        // A log that is still opening would stay open, because Vert.x never stops a verticle that has not started.
+        return deployment.compose(this::undeploy, notStarted -> Future.succeededFuture());
+    }
+
+    private Future<Void> undeploy(String deploymentId) {
+        Heartbeat beating = heartbeat;
         boolean hasSuccessor = beating == null || !beating.stopsWithAll();
         Future<Void> handedOver = hasSuccessor && log.describe().leaderId() == config.nodeId()
                 ? Future.fromCompletionStage(log.resign())

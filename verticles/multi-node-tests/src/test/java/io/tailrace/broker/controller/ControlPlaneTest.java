@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -138,6 +139,22 @@ class ControlPlaneTest {
         assertThat(broker.rack()).contains("rack");
         assertThat(broker.fenced()).isFalse();
         assertThat(broker.epoch()).isEqualTo(secondEpoch);
+    }
+
+    /** The other nodes can refuse a node at any point of its start. */
+    @Test
+    void aStopDuringTheStartClosesTheLog() {
+        ControlPlane first = controlPlane("c");
+        Vertx vertx = instances.getFirst();
+        List<Throwable> unhandled = new CopyOnWriteArrayList<>();
+        vertx.exceptionHandler(unhandled::add);
+
+        Future<Void> unused = first.start();
+        await(first.stop());
+
+        assertThat(vertx.deploymentIDs()).isEmpty();
+        assertThat(started(controlPlane("c"))).isNotNegative();
+        assertThat(unhandled).isEmpty();
     }
 
     @Test
