@@ -11,6 +11,7 @@ public enum Harm {
             "is corrupt; its coordinator serves no requests",
             "the log cannot be loaded here",
             ": cannot be compacted",
+            ": cannot be read for a follower",
             " is offline"),
     REMOVED_SEGMENTS(
             "segments were removed from the log here",
@@ -22,7 +23,8 @@ public enum Harm {
             "has no free inodes",
             "write failed, no space left",
             "the disk has no space",
-            "until the disk has space"),
+            "until the disk has space",
+            "The metadata log failed: the metadata log cannot be written"),
     DAMAGED_REMOTE_OBJECT("cannot be read from the remote store", "the backup continues after a gap"),
     DAMAGED_BACKUP("the backup is damaged", "backup problem: objects were damaged or missing"),
     REMOTE_STORE_AHEAD("that the metadata does not list", "the remote store is ahead of the cluster's metadata");

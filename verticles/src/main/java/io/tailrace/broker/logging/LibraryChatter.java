@@ -7,6 +7,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+import io.tailrace.cluster.bus.StoppedException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -42,16 +43,23 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
     /** Hazelcast's partitions hold none of our data. Their migrations fail whenever a member leaves during one. */
     private static final String MEMBER_PARTITIONS = "com.hazelcast.internal.partition.";
 
+    /** Only Hazelcast's member ends, as when the target of its merge has stopped. MemberKeeper warns, and joins again. */
+    private static final String JOIN_TIMED_OUT = "Could not join cluster. Shutting down now!";
+
     private static final Pattern MEMBER_IS_GONE = Pattern.compile(
             "com\\.hazelcast\\..*(InstanceNotActive|MemberLeft|NotMember|WrongTarget|OperationTimeout)Exception");
 
-    private static final Pattern PEER_IS_GONE = Pattern.compile("Connection reset|Connection timed out|Broken pipe");
-    private static final Pattern POOL_HAS_STOPPED =
-            Pattern.compile("executor terminated|the pool has been shut down|\\[(Terminated|Shutting down),");
+    private static final Pattern PEER_IS_GONE = Pattern.compile(
+            "Connection reset|Connection timed out|Broken pipe|No route to host|Network is unreachable");
 
-    /** The top frames of a write that fails later, or at once because its socket is closed. */
+    /** The messages of Netty and the JDK, which have no exception type for this. */
+    private static final Pattern POOL_HAS_STOPPED =
+            Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
+
+    /** The top frames of a write that fails on another context, at once because its socket is closed, or later on its own context. */
     private static final Pattern FAILED_BUS_WRITE = Pattern.compile("\\S+\\.Promise\\.fail \\S+\\.Promise\\.complete "
-            + "(\\S+\\$EmitResultTask\\.run|(\\S+\\.impl\\.future\\.\\S+ )+\\S+\\.OutboundConnection\\.)");
+            + "(\\S+\\$EmitResultTask\\.run|(\\S+\\.impl\\.future\\.\\S+ )+(\\S+\\.Promise\\.fail )?"
+            + "\\S+\\.(OutboundConnection|DelegatingChannelPromise)\\.)");
 
     @Override
     public FilterReply decide(ILoggingEvent event) {
@@ -76,10 +84,11 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
         }
         String logger = event.getLoggerName();
         if (logger.startsWith("com.hazelcast.") || logger.startsWith(JOINER)) {
-            // Hazelcast only gives hints. If it cannot start or join, it logs an error, and MemberKeeper a warning.
+            // Hazelcast only gives hints. If it cannot start, it logs an error, and MemberKeeper a warning.
             return event.getLevel().equals(Level.WARN)
                     || logger.startsWith(MEMBER_OPERATIONS)
                     || logger.startsWith(MEMBER_PARTITIONS)
+                    || JOIN_TIMED_OUT.equals(event.getFormattedMessage())
                     || hasCause(
                             event,
                             it -> isLateTask(it)
@@ -89,6 +98,9 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
             return event.getThrowableProxy() == null
                     ? event.getLevel().equals(Level.WARN) && RAFT_ROLES.contains(logger)
                     : hasCause(event, it -> it.getClassName().endsWith(".ServerNotReadyException"));
+        }
+        if (logger.startsWith("io.netty.")) {
+            return hasCause(event, LibraryChatter::isLateTask);
         }
         return logger.startsWith("io.vertx.") && isChatterOfVertx(event);
     }
@@ -111,10 +123,11 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
 
     /** Returns true for a callback that was due after its thread had stopped with the node. */
     private static boolean isLateTask(IThrowableProxy failure) {
-        return failure.getClassName().equals(RejectedExecutionException.class.getName())
-                && POOL_HAS_STOPPED
-                        .matcher(String.valueOf(failure.getMessage()))
-                        .find();
+        return failure.getClassName().equals(StoppedException.class.getName())
+                || (failure.getClassName().equals(RejectedExecutionException.class.getName())
+                        && POOL_HAS_STOPPED
+                                .matcher(String.valueOf(failure.getMessage()))
+                                .find());
     }
 
     /**

@@ -15,22 +15,29 @@ import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.joran.spi.JoranException;
 import com.hazelcast.core.HazelcastInstanceNotActiveException;
 import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.time.Workers;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.impl.EventBusImpl;
 import io.vertx.core.eventbus.impl.MessageImpl;
 import io.vertx.core.eventbus.impl.SendContext;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.NetClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -126,8 +133,34 @@ final class NodeLogTest {
                 .error("Failed to fetch partition table");
         context.getLogger("com.hazelcast.spi.impl.proxyservice.impl.operations.PostJoinProxyOperation")
                 .error("Cannot create proxy", new HazelcastInstanceNotActiveException());
+        context.getLogger("com.hazelcast.instance.impl.Node").error("Could not join cluster. Shutting down now!");
 
         assertThat(lines()).isEmpty();
+    }
+
+    @Test
+    void aTaskForAStoppedPoolIsOmittedOnlyIfALibraryReportsIt() {
+        open("json");
+        ExecutorService pool = Workers.fixed(1, Thread.ofPlatform().factory());
+        pool.close();
+        Vertx vertx = Vertx.vertx();
+        Executor eventLoop = ((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop();
+        var gateway = new io.tailrace.gateway.log.Workers(vertx.createSharedWorkerExecutor("gateway"));
+        gateway.close().await();
+        Throwable ofGateway = gateway.executeBlocking(() -> 1).cause();
+        vertx.close().await();
+
+        for (Throwable late : List.of(
+                catchThrowable(() -> pool.execute(() -> {})),
+                catchThrowable(() -> eventLoop.execute(() -> {})),
+                ofGateway)) {
+            context.getLogger(CONTEXT).error("Unhandled exception", late);
+            context.getLogger("io.netty.util.concurrent.DefaultPromise.rejectedExecution")
+                    .error("Failed to submit", late);
+            own.error("write failed", late);
+        }
+
+        assertThat(lines()).hasSize(3).allMatch(line -> line.contains("write failed"));
     }
 
     private void logChatter() {
@@ -185,16 +218,9 @@ final class NodeLogTest {
         try {
             CompletableFuture<Throwable> thrown = new CompletableFuture<>();
             vertx.exceptionHandler(thrown::complete);
-            EventBusImpl bus = (EventBusImpl) vertx.eventBus();
+
             Promise<Void> write = ((ContextInternal) vertx.getOrCreateContext()).promise();
-            Method create = EventBusImpl.class.getDeclaredMethod(
-                    "newSendContext",
-                    MessageImpl.class,
-                    DeliveryOptions.class,
-                    Class.forName("io.vertx.core.eventbus.impl.ReplyHandler"));
-            create.setAccessible(true);
-            Object message = bus.createMessage(true, true, "address", null, "body", null);
-            write.future().onComplete((SendContext<?>) create.invoke(bus, message, new DeliveryOptions(), null));
+            write.future().onComplete(newSend(vertx));
             write.fail(new IOException("Broken pipe"));
 
             context.getLogger(CONTEXT).error("Unhandled exception", thrown.get(60, TimeUnit.SECONDS));
@@ -202,6 +228,41 @@ final class NodeLogTest {
         } finally {
             vertx.close().await();
         }
+    }
+
+    @Test
+    void aQueuedWriteOfTheBusThatFailsOnItsOwnContextIsOmitted() throws Exception {
+        Vertx vertx = Vertx.vertx();
+        try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            CompletableFuture<Throwable> thrown = new CompletableFuture<>();
+            vertx.exceptionHandler(thrown::complete);
+            SendContext<?> send = newSend(vertx);
+            NetClient client = vertx.createNetClient();
+            client.connect(peer.getLocalPort(), "127.0.0.1").onSuccess(socket -> {
+                socket.write(Buffer.buffer(new byte[16 << 20])).onComplete(send); // the peer reads nothing
+                Object unused =
+                        ((NetSocketInternal) socket).channelHandlerContext().close();
+            });
+
+            context.getLogger(CONTEXT).error("Unhandled exception", thrown.get(60, TimeUnit.SECONDS));
+
+            assertThat(lines()).isEmpty();
+            client.close().await();
+        } finally {
+            vertx.close().await();
+        }
+    }
+
+    private static SendContext<?> newSend(Vertx vertx) throws ReflectiveOperationException {
+        EventBusImpl bus = (EventBusImpl) vertx.eventBus();
+        Method create = EventBusImpl.class.getDeclaredMethod(
+                "newSendContext",
+                MessageImpl.class,
+                DeliveryOptions.class,
+                Class.forName("io.vertx.core.eventbus.impl.ReplyHandler"));
+        create.setAccessible(true);
+        Object message = bus.createMessage(true, true, "address", null, "body", null);
+        return (SendContext<?>) create.invoke(bus, message, new DeliveryOptions(), null);
     }
 
     @Test

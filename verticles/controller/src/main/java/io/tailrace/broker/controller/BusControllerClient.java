@@ -10,6 +10,7 @@ import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.time.Backoff;
 import io.tailrace.broker.time.Deadline;
 import io.tailrace.broker.time.Retry;
+import io.tailrace.cluster.bus.StoppedException;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
@@ -116,6 +117,9 @@ final class BusControllerClient implements ControllerClient {
     }
 
     private static Future<ControllerReply> unanswered(Throwable cause) {
+        if (StoppedException.explains(cause)) {
+            return Future.succeededFuture(refused(Errors.REQUEST_TIMED_OUT, "This node is stopping."));
+        }
         if (!(cause instanceof ReplyException failure)) {
             return Future.failedFuture(cause);
         }

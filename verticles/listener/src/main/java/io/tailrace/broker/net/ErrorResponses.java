@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
+import io.tailrace.cluster.bus.StoppedException;
 import io.vertx.core.eventbus.ReplyException;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.common.errors.ApiException;
@@ -35,7 +36,9 @@ final class ErrorResponses {
         if (failure instanceof ApiException) {
             return failure;
         }
-        if (failure instanceof TimeoutException || failure instanceof ReplyException) {
+        if (failure instanceof TimeoutException
+                || failure instanceof ReplyException
+                || StoppedException.explains(failure)) {
             // Every failure of the event bus is retriable.
             return new org.apache.kafka.common.errors.TimeoutException("no answer in time");
         }

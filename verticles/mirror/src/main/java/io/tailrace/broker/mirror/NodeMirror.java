@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.cluster.bus.StoppedException;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.Outcome;
@@ -12,6 +13,7 @@ import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
@@ -211,7 +213,9 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
     private static Outcome toOutcome(Throwable failure) {
         if (!(failure instanceof MirrorException
                 || failure instanceof KafkaException
-                || failure instanceof IOException)) {
+                || failure instanceof IOException
+                || failure instanceof ReplyException
+                || StoppedException.explains(failure))) {
             LOG.error("a request to the mirror failed", failure);
         }
         return Outcome.refused(

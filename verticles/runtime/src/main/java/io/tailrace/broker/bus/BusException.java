@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.bus;
 
+import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.eventbus.ReplyFailure;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -8,12 +10,12 @@ import org.apache.kafka.common.protocol.Errors;
  * because that is the only code which both producers and consumers retry. The exception is expected, so it has no stack
  * trace.
  */
-public final class BusException extends RuntimeException {
+public final class BusException extends ReplyException {
 
     private static final Errors ERROR = Errors.NOT_LEADER_OR_FOLLOWER;
 
     private BusException(String message) {
-        super(message, null, false, false);
+        super(ReplyFailure.ERROR, message);
     }
 
     /** The address has no receiver: a shard is starting or stopping, or a node has left. */

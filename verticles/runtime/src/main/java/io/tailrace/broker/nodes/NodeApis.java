@@ -66,7 +66,8 @@ public final class NodeApis {
         return calls.ask(node, call, TIMEOUT_MS)
                 .compose(answer -> answer instanceof NodeCall.Answered it
                         ? Future.succeededFuture(response(request.apiKey(), version, it))
-                        : Future.failedFuture("node " + node + " failed to respond: " + answer))
+                        : Future.failedFuture(
+                                NodeRequestException.abandoned("node " + node + " failed to respond: " + answer)))
                 .onFailure(lost -> LOG.debug("node={} apiKey={}: no answer", node, request.apiKey(), lost));
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.nodes;
 
-import io.tailrace.broker.bus.BusException;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
@@ -11,7 +10,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /** Sends {@link NodeCall}s, and bounds their number. Thread-safe; futures complete on the caller's context. */
 public final class NodeCalls {
@@ -36,7 +34,7 @@ public final class NodeCalls {
         AtomicInteger inFlight = isRead ? reads : others;
         if (inFlight.incrementAndGet() > MAX_IN_FLIGHT) {
             inFlight.decrementAndGet();
-            return Future.failedFuture("too many calls to other nodes wait");
+            return Future.failedFuture(NodeRequestException.abandoned("too many calls to other nodes wait"));
         }
         return channel.ask(nodeId, call, timeoutMs).onComplete(done -> inFlight.decrementAndGet());
     }
@@ -46,8 +44,7 @@ public final class NodeCalls {
         return channel.serve(
                 nodeId,
                 call -> handler.apply(call).<NodeCall>map(response -> response).otherwise(failure -> {
-                    // A bus failure is expected while the node starts or stops.
-                    LOG.atLevel(failure instanceof BusException ? Level.DEBUG : Level.ERROR)
+                    LOG.atLevel(NodeChannel.levelOf(failure))
                             .setCause(failure)
                             .log(
                                     "could not answer a call of another node; call={}",

@@ -5,6 +5,7 @@ import io.tailrace.broker.bus.NodeBus;
 import io.tailrace.broker.bus.Receivers;
 import io.tailrace.broker.bus.RecordCodec;
 import io.tailrace.broker.bus.RecordWire;
+import io.tailrace.cluster.bus.StoppedException;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -16,12 +17,16 @@ import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.internal.VertxInternal;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.UnknownServerException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Typed requests between nodes, to one event bus address on each node. The channel encodes the messages, applies the
@@ -152,6 +157,18 @@ public final class NodeChannel<Q, R> {
         return failure instanceof ReplyException it ? NodeRequestException.of(nodeId, it) : failure;
     }
 
+    /**
+     * Returns the log level for the failure of a handler. Refusals, timeouts and missing responses are normal while nodes
+     * start or stop, and the sender handles them.
+     */
+    static Level levelOf(Throwable failure) {
+        boolean isExpected = failure instanceof ReplyException
+                || failure instanceof TimeoutException
+                || (failure instanceof ApiException && !(failure instanceof UnknownServerException))
+                || StoppedException.explains(failure);
+        return isExpected ? Level.DEBUG : Level.ERROR;
+    }
+
     private Promise<R> promise() {
         return vertx.getOrCreateContext().promise();
     }
@@ -163,7 +180,7 @@ public final class NodeChannel<Q, R> {
                 .consumer(address, Receivers.thatAnswer(message -> handler.apply(requests.decode(message.body()))
                         .onSuccess(response -> bus.answer(message, responses.encode(response), responses.options()))
                         .onFailure(failure -> {
-                            LOG.error("a request to {} failed", address, failure);
+                            LOG.atLevel(levelOf(failure)).setCause(failure).log("a request to {} failed", address);
                             message.fail(0, failure.toString());
                         })));
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.time;
 
+import io.tailrace.cluster.bus.StoppedException;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +26,7 @@ final class ThreadPool extends ThreadPoolExecutor {
     @Override
     public void execute(Runnable task) {
         if (isShutdown() || !getQueue().offer(task) || (isShutdown() && remove(task))) {
-            throw new RejectedExecutionException("the pool has been shut down");
+            throw new StoppedException("the pool has been shut down", null);
         }
         grow();
     }

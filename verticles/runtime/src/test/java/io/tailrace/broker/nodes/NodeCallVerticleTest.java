@@ -2,6 +2,7 @@
 package io.tailrace.broker.nodes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.Call;
@@ -15,13 +16,16 @@ import io.tailrace.cluster.metadata.ImageBuilder;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.ReplyException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,11 +49,12 @@ final class NodeCallVerticleTest {
     private final Vertx vertx = Vertx.vertx();
     private final MetadataView metadata = new Fixed(ImageBuilder.apply(
             ClusterImage.empty("c"), List.of(new TopicCreated("orders", SOURCE.topicId(), List.of(LED), Map.of()))));
+    private final Bus bus = new Bus(vertx, 1, 1);
     private final NodeCalls calls = new NodeCalls(vertx, metadata);
 
     @BeforeEach
     void start() {
-        Bus bus = new Bus(vertx, 1, 1);
+
         Call.Replies replies = new Call.Replies();
         bus.serveLog(0, call -> {
                     replies.reply(
@@ -99,6 +104,19 @@ final class NodeCallVerticleTest {
     @Test
     void rejectsALookupWhileTheFormerLeaderCanStillWrite() {
         assertThat(locate(sender(1)).error()).isEqualTo(Errors.UNKNOWN_LEADER_EPOCH);
+    }
+
+    /** Listeners and the gateway tell their clients to retry after a {@link ReplyException}, and take any other for a bug. */
+    @Test
+    void aNodeWhoseApisHaveNotStartedCountsAsUnreachable() {
+        for (int sender : List.of(1, 2)) {
+            Future<?> response =
+                    new NodeApis(sender, bus, calls).ask(1, NodeApis.NODE, "", (short) 0, new ListGroupsRequestData());
+
+            assertThatThrownBy(response::await)
+                    .isInstanceOf(ReplyException.class)
+                    .hasMessageContaining("no receiver");
+        }
     }
 
     @Test

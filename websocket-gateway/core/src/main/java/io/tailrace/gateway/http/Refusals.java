@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
+import io.tailrace.cluster.bus.StoppedException;
 import io.tailrace.gateway.kafka.AdminException;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.BadFrameException;
@@ -14,8 +15,10 @@ import io.vertx.core.http.StreamResetException;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.errors.RetriableException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +84,12 @@ public final class Refusals {
                     Answers.error(refused.code(), refused.retriable(), String.valueOf(refused.getMessage())));
         } else if (failure instanceof ReplyException it && it.failureType() != ReplyFailure.RECIPIENT_FAILURE) {
             respond(ctx, ErrorCode.UNAVAILABLE, "another node has not responded; try again, or ask that node");
+        } else if (StoppedException.explains(failure)) {
+            respond(ctx, ErrorCode.UNAVAILABLE, "this node is stopping; ask another node");
+        } else if (failure instanceof RetriableException) {
+            respond(ctx, ErrorCode.UNAVAILABLE, String.valueOf(failure.getMessage()));
+        } else if (failure instanceof TimeoutException) {
+            respond(ctx, ErrorCode.TIMED_OUT, "the cluster did not answer in time");
         } else if (failure instanceof HeapBudgetException) {
             ctx.response().putHeader("retry-after", "1");
             respond(ctx, ErrorCode.UNAVAILABLE, "other requests take the memory for responses; try again in a moment");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.log;
 
+import io.tailrace.cluster.bus.StoppedException;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import java.util.concurrent.Callable;
@@ -8,7 +9,7 @@ import java.util.concurrent.RejectedExecutionException;
 
 /**
  * The worker pool of one event loop. Reads can complete after the loop has stopped and closed its pool. Their work then
- * fails with a {@link RejectedExecutionException} in its future, where Vert.x would throw.
+ * fails with a {@link StoppedException} in its future, where Vert.x would throw.
  */
 public record Workers(WorkerExecutor pool) implements WorkerExecutor {
 
@@ -17,7 +18,7 @@ public record Workers(WorkerExecutor pool) implements WorkerExecutor {
         try {
             return pool.executeBlocking(work, ordered);
         } catch (IllegalStateException | RejectedExecutionException closed) {
-            return Future.failedFuture(new RejectedExecutionException("the gateway has stopped", closed));
+            return Future.failedFuture(new StoppedException("the gateway has stopped", closed));
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.loop;
 
+import io.tailrace.cluster.bus.StoppedException;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.SearchScan;
@@ -54,6 +55,9 @@ public final class SubscriptionStart {
                     return Future.succeededFuture();
                 })
                 .onFailure(lost -> {
+                    if (StoppedException.explains(lost)) {
+                        return; // the connection closes with its event loop
+                    }
                     LOG.error("no history for a subscriber; topic={}", topic.name(), lost);
                     host.history(new Older(List.of(), true));
                     host.open(from.starts(topic.id(), partitions));

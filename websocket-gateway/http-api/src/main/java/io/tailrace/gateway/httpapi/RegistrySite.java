@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
+import io.tailrace.cluster.bus.StoppedException;
 import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.gateway.http.LargeAnswer;
@@ -212,6 +213,8 @@ public final class RegistrySite {
             return RegistryError.BAD_REQUEST.because("The body must be UTF-8, or name a known charset");
         } else if (failure instanceof HeapBudgetException) {
             return RegistryError.BUSY.because("Other requests take the memory for responses; retry in a moment");
+        } else if (StoppedException.explains(failure)) {
+            return RegistryError.BUSY.because("This node is stopping; ask another node");
         } else if (ctx.statusCode() == 413) {
             return RegistryError.TOO_LARGE.because("The body has more than " + MAX_BODY_BYTES + " bytes");
         } else if (ctx.statusCode() < 500) {
