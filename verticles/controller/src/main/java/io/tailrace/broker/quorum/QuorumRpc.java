@@ -215,9 +215,25 @@ final class QuorumRpc implements RaftServerRpc {
     private byte[] install(InstallSnapshotRequestProto request) throws IOException {
         checkRecipient(request.getServerRequest());
         checkSender(request.getServerRequest());
-        InstallSnapshotReplyProto reply = server.installSnapshot(request);
+        InstallSnapshotReplyProto reply = server.installSnapshot(withoutKnownMembers(request));
         vote.look(request.getServerRequest().getRaftGroupId().getId());
         return reply.toByteArray();
+    }
+
+    /**
+     * Removes the configuration from a snapshot's chunk if this node has applied it, and so stored it. Ratis (3.3.0) would
+     * drop it and add it again, without a lock. An election in between finds no voters, and shuts the log down.
+     */
+    private InstallSnapshotRequestProto withoutKnownMembers(InstallSnapshotRequestProto request) throws IOException {
+        RaftServer.Division division = server.getDivision(
+                RaftGroupId.valueOf(request.getServerRequest().getRaftGroupId().getId()));
+        long index = request.getLastRaftConfigurationLogEntryProto().getIndex();
+        boolean isKnown = division.getInfo().getLifeCycleState().isRunning()
+                && index == division.getRaftConf().getLogEntryIndex()
+                && index <= division.getInfo().getLastAppliedIndex();
+        return isKnown
+                ? request.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
+                : request;
     }
 
     /**

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.cluster.metadata.QuorumView;
+import io.tailrace.support.Eventually;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -251,6 +252,13 @@ class RatisMetadataLogTest {
                 count += 50;
             }
             quorum.startAgain(away);
+            long deadline = System.nanoTime() + Eventually.TIMEOUT.toNanos();
+            while (quorum.listener(away).texts().size() < count && System.nanoTime() < deadline) {
+                assertThat(quorum.log(away).voterIds())
+                        .as("an election can begin at any time")
+                        .hasSize(3);
+                TimeUnit.MILLISECONDS.sleep(1);
+            }
             int all = count;
             quorum.listener(away).await(() -> quorum.listener(away).texts().size() == all);
             assertThat(quorum.listener(away).wasRestored()).isTrue();
