@@ -133,8 +133,14 @@ final class TokenChangesIT {
     @Test
     void aBodyThatArrivesAfterARevocationIsNotStored() throws Exception {
         issuer.broker().topic("slow", 1);
+        assertLateBodyIsRejected("/v1/topics/slow/records");
+        assertThat(stored("slow")).doesNotContain("intruder");
+        assertLateBodyIsRejected("/subjects/slow-value");
+    }
+
+    private static void assertLateBodyIsRejected(String path) throws Exception {
         String body = "{\"value\":\"intruder\"}";
-        String head = "POST /v1/topics/slow/records HTTP/1.1\r\nhost: localhost\r\nexpect: 100-continue\r\n"
+        String head = "POST " + path + " HTTP/1.1\r\nhost: localhost\r\nexpect: 100-continue\r\n"
                 + "content-type: application/json\r\ncontent-length: " + body.length() + "\r\n"
                 + "authorization: Bearer " + issuer.token("{'name':'slow'}") + "\r\n\r\n";
         try (java.net.Socket http = new java.net.Socket(
@@ -148,7 +154,6 @@ final class TokenChangesIT {
             assertThat(lines.lines().filter(it -> it.startsWith("HTTP")).findFirst())
                     .contains("HTTP/1.1 401 Unauthorized");
         }
-        assertThat(stored("slow")).doesNotContain("intruder");
     }
 
     @Test

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.httpapi;
 
 import io.tailrace.cluster.bus.StoppedException;
+import io.tailrace.gateway.access.Logout;
 import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.gateway.http.LargeAnswer;
@@ -141,6 +142,8 @@ public final class RegistrySite {
             request.resume();
             if (visitor.succeeded()) {
                 Login.enter(ctx, visitor.result());
+            } else if (visitor.cause() instanceof HttpAuthenticator.NotReadyException) {
+                ctx.fail(RegistryError.BUSY.because(Logout.UNCONFIRMED.text()));
             } else {
                 ctx.response().putHeader("www-authenticate", authenticator.challenge(request));
                 ctx.fail(RegistryError.NOT_LOGGED_IN.because(
@@ -168,6 +171,12 @@ public final class RegistrySite {
 
     private void answer(RoutingContext ctx) {
         HttpServerRequest http = ctx.request();
+        // The body may arrive long after the login.
+        Logout ended = authenticator.whyLoggedOut(Login.visitor(ctx));
+        if (ended != null && ended.isRemoval()) {
+            ctx.response().putHeader("www-authenticate", authenticator.challenge(http));
+            throw RegistryError.NOT_LOGGED_IN.because(ended.text());
+        }
         RegistryRequest request = new RegistryRequest(
                 http.method().equals(HttpMethod.HEAD)
                         ? HttpMethod.GET.name()
