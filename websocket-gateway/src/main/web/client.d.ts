@@ -341,7 +341,7 @@ export interface ConnectOptions {
    * For servers that require a login: a token of `POST /v1/tokens`, or a function that gets one from your backend. The function is called for
    * each connection, before a token expires, and once when a new subscription is denied.
    *
-   * An error with `retriable: false` fails the pending operations at once. One with `retriable: true` is retried, as is the TypeError of `fetch`
+   * An error with `retriable: false` fails the pending operations at once. One with `retriable: true` is retried, as are a TimeoutError, an AbortError and the TypeError of `fetch`
    * without a network. Any other error fails a first connection; later it is retried while the connection lasts, and then ten more times.
    */
   token?: string | (() => string | Promise<string>);

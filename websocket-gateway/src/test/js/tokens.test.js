@@ -75,6 +75,13 @@ test('a retriable error is retried before the first connection too', async () =>
   it.client.close();
 });
 
+test('a request for the first token that times out is retried', async () => {
+  const it = gateway([new DOMException('late', 'TimeoutError'), new DOMException('late', 'AbortError'), 'news']);
+  assert.equal(await read(it.client.subscribe('news')), 'news');
+  assert.equal(it.calls, 3);
+  it.client.close();
+});
+
 test('a function that repeats an expired token is not retried', async () => {
   let isValid = true;
   const { client, sockets } = serverThat(() => null, (hello, socket) => (isValid ? {} : socket.close(4401)), { token: () => 'same' });

@@ -80,9 +80,9 @@ export class Handshake {
     })());
   }
 
-  /** Decides on an error of the token function by its `retriable`. A TypeError is that of `fetch` without a network. */
+  /** Decides on an error of the token function by its `retriable`. `fetch` throws a TypeError without a network, and the other two at a time limit. */
   retriesFailure(failure) {
-    return failure.retriable ?? (failure instanceof TypeError || this.#tokenRetries-- > 0);
+    return failure.retriable ?? (failure instanceof TypeError || failure.name === 'TimeoutError' || failure.name === 'AbortError' || this.#tokenRetries-- > 0);
   }
 
   /** A token that once worked is replaced. The function can also return a bad one for a while, such as the error page of a backend. */

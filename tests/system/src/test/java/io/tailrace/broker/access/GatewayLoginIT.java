@@ -186,7 +186,8 @@ class GatewayLoginIT {
                 .contains("expires");
         assertThat(firstFrame("{\"type\":\"hello\"}", "bearer." + token)).contains("welcome");
         assertThat(firstFrame("{\"type\":\"hello\"}")).contains("say who you are");
-        assertThat(firstFrame("{\"type\":\"hello\",\"token\":\"x.y\"}")).contains("not one of this cluster");
+        assertThat(firstFrame("{\"type\":\"hello\",\"token\":\"x.y\"}"))
+                .contains("not one of this cluster", "its maker was deleted");
     }
 
     /** A page behind a proxy that serves site and broker under one name, and a program: neither has a foreign origin. */

@@ -239,10 +239,11 @@ public final class HttpAuthenticator {
             return Future.failedFuture("the token is invalid: " + invalid.text());
         }
         if (token == null) {
-            return Future.failedFuture("the token is not one of this cluster, or the password of its maker has changed"
-                    + (Jwt.isOne(text)
-                            ? "; the signing key also changes when a node without cluster.secret restarts"
-                            : ""));
+            return Future.failedFuture(
+                    "the token is not one of this cluster, or its maker was deleted or has a new password"
+                            + (Jwt.isOne(text)
+                                    ? "; the signing key also changes when a node without cluster.secret restarts"
+                                    : ""));
         }
         if (token.untilMs() <= System.currentTimeMillis()) {
             return Future.failedFuture(Logout.EXPIRED.text());
