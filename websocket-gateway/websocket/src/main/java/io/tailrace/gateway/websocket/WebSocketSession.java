@@ -105,6 +105,9 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     /** Set when the login has failed or ended. The reason is then the last frame that the client gets. */
     private boolean isTurnedAway;
 
+    /** True while the token of a hello waits for the identity provider's keys. */
+    private boolean awaitsKeys;
+
     private long expiryTimer = ExpiryTimer.NONE;
     private final long openedAtMs = System.currentTimeMillis();
     private boolean greeted;
@@ -353,7 +356,11 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
             return;
         }
         // The token cannot be verified until the identity provider's keys have been fetched.
-        holdUntil(bearer.get(), () -> welcome(hello, bearer));
+        awaitsKeys = true;
+        holdUntil(bearer.get(), () -> {
+            awaitsKeys = false;
+            welcome(hello, bearer);
+        });
     }
 
     /**
@@ -415,6 +422,10 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
     /** Returns true while the login lasts. Otherwise it closes the connection. */
     private boolean confirmLogin() {
         Logout reason = isTurnedAway ? null : shared.authenticator().whyLoggedOut(visitor);
+        if (reason == Logout.KEY_WITHDRAWN && awaitsKeys && visitor.expiresInMs() > 0) {
+            // The fetch that brings the new token's key can remove the old one's. The new token then decides.
+            return true;
+        }
         if (reason == Logout.UNCONFIRMED) {
             isTurnedAway = true;
             drain(NOT_READY_MS);
