@@ -32,6 +32,7 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.impl.HttpServerConnection;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.net.JksOptions;
@@ -208,6 +209,8 @@ public final class Listener {
         // Vert.x insists on a key store, although the context has the keys.
         options.setSsl(true)
                 .setUseAlpn(true)
+                // Vert.x answers other versions with 501, even without ALPN. HAProxy's health checks use HTTP/1.0.
+                .setAlpnVersions(List.of(HttpVersion.HTTP_2, HttpVersion.HTTP_1_1, HttpVersion.HTTP_1_0))
                 .setSslEngineOptions(new HttpsEngine(tls, memory))
                 .setKeyCertOptions(new JksOptions());
     }

@@ -32,6 +32,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -151,6 +152,23 @@ final class GatewayTlsIT {
                         .isPresent();
             }
             client.shutdownNow();
+        }
+    }
+
+    /** HAProxy sends this request without ALPN, and some versions of curl with it. */
+    @Test
+    void aHealthCheckMayUseHttp10() throws Exception {
+        for (String[] protocols : new String[][] {{}, {"http/1.0"}}) {
+            try (SSLSocket socket =
+                    (SSLSocket) credulous.getSocketFactory().createSocket("127.0.0.1", node.httpPort())) {
+                SSLParameters parameters = socket.getSSLParameters();
+                parameters.setApplicationProtocols(protocols);
+                socket.setSSLParameters(parameters);
+                socket.setSoTimeout(TIMEOUT_S * 1_000);
+                socket.getOutputStream().write("GET /readyz HTTP/1.0\r\n\r\n".getBytes(UTF_8));
+                assertThat(new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8)).readLine())
+                        .isEqualTo("HTTP/1.0 200 OK");
+            }
         }
     }
 

@@ -119,7 +119,7 @@ record EngineContext(SslContext netty, String description, boolean lacksLibrary)
 
     private static ApplicationProtocolConfig http(
             SelectorFailureBehavior asServer, SelectedListenerFailureBehavior asClient) {
-        return new ApplicationProtocolConfig(Protocol.ALPN, asServer, asClient, "h2", "http/1.1");
+        return new ApplicationProtocolConfig(Protocol.ALPN, asServer, asClient, "h2", "http/1.1", "http/1.0");
     }
 
     private static SslContextBuilder builder(Role role, TlsSettings settings) throws GeneralSecurityException {
