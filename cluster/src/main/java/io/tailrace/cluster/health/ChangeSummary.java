@@ -44,6 +44,7 @@ final class ChangeSummary {
     private enum Kind {
         LEADERS_MOVED,
         LEADERS_RESTORED,
+        UNCLEAN_ELECTION,
         ISR_LEFT,
         ISR_JOINED,
         REPLICAS_MOVED,
@@ -168,6 +169,9 @@ final class ChangeSummary {
                     : count(Kind.LEADERS_MOVED, before.leader(), topic);
             sum.leaders.merge(now.leader(), 1L, Long::sum);
         }
+        if (isUncleanElection(before, now)) {
+            count(Kind.UNCLEAN_ELECTION, Problem.NO_NODE, topic).leaders.merge(now.leader(), 1L, Long::sum);
+        }
         for (int node : before.isr()) {
             if (!now.isr().contains(node) && now.replicas().contains(node)) {
                 count(Kind.ISR_LEFT, node, topic);
@@ -183,6 +187,17 @@ final class ChangeSummary {
                 count(Kind.REPLICAS_MOVED, node, topic);
             }
         }
+    }
+
+    /**
+     * The mark alone misses a second election, and the handover between the only two replicas. A leader from outside the
+     * ISR alone proves nothing, because a node that catches up skips images.
+     */
+    private static boolean isUncleanElection(PartitionImage before, PartitionImage now) {
+        boolean wasIneligible = now.leader() != PartitionImage.NO_LEADER
+                && !before.isr().contains(now.leader())
+                && !before.elr().contains(now.leader());
+        return (now.unclean() && !before.unclean()) || (wasIneligible && (now.unclean() || before.isInDoubt()));
     }
 
     /** Returns an empty name for the targets in which the mirror keeps its state. */
@@ -232,7 +247,7 @@ final class ChangeSummary {
                 nodeId,
                 new Origin(sum.firstVersion, sum.lastVersion),
                 key.kind.name().toLowerCase(Locale.ROOT).replace('_', '-'),
-                Severity.INFO,
+                key.kind == Kind.UNCLEAN_ELECTION ? Severity.CRITICAL : Severity.INFO,
                 key.node,
                 "",
                 message(key, sum))));
@@ -246,6 +261,9 @@ final class ChangeSummary {
         return switch (key.kind) {
             case LEADERS_MOVED -> node + " no longer leads " + partitions + sum.reason + leaders(sum);
             case LEADERS_RESTORED -> partitions + " got a leader again" + leaders(sum);
+            case UNCLEAN_ELECTION ->
+                partitions + " may have lost acknowledged records, because no complete replica could lead"
+                        + leaders(sum);
             case ISR_LEFT ->
                 node + " has left the in-sync replicas of " + partitions
                         + (sum.reason.isEmpty() ? ", because it has restarted, lags or cannot write" : sum.reason);

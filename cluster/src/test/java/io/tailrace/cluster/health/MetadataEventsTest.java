@@ -20,6 +20,7 @@ import io.tailrace.protocol.health.EventHistory;
 import io.tailrace.protocol.health.FenceReason;
 import io.tailrace.protocol.health.Problem;
 import io.tailrace.protocol.health.ProblemCode;
+import io.tailrace.protocol.health.Severity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -124,6 +125,34 @@ class MetadataEventsTest {
                 .filteredOn(it -> it.node() == 4)
                 .extracting(ClusterEvent::type)
                 .containsExactly("node-started", "node-joined", "node-active");
+    }
+
+    @Test
+    void aLeaderThatMayLackRecordsMakesACriticalEvent() {
+        PartitionImage alone = PartitionImage.created(0, List.of(3, 2)).withIsr(List.of(3));
+        PartitionImage inDoubt = alone.withElr(List.of(), List.of(3));
+        PartitionImage replaced = alone.withIsr(List.of(2)).withLeader(2);
+
+        assertThat(criticalEvents(inDoubt, replaced))
+                .containsExactly("unclean-election: 1 partition of orders may have lost acknowledged records,"
+                        + " because no complete replica could lead; new leaders: node 2 for 1");
+        assertThat(criticalEvents(inDoubt, alone.withUnclean(true))).hasSize(1);
+        assertThat(criticalEvents(alone.withUnclean(true), replaced.withUnclean(true)))
+                .hasSize(1);
+        assertThat(criticalEvents(inDoubt, alone.withIsr(List.of(3, 2)))).isEmpty();
+        assertThat(criticalEvents(alone, replaced)).isEmpty();
+    }
+
+    private List<String> criticalEvents(PartitionImage before, PartitionImage after) {
+        for (PartitionImage partition : List.of(before, after)) {
+            events.clear();
+            apply(new PartitionChanged(ORDERS, partition));
+            settle();
+        }
+        return events.stream()
+                .filter(it -> it.severity() == Severity.CRITICAL)
+                .map(it -> it.type() + ": " + it.message())
+                .toList();
     }
 
     @Test

@@ -16,7 +16,7 @@ public enum ProblemCode {
     NO_MAJORITY(
             CRITICAL,
             "No partition gets a new leader, and groups and writes wait for their missing replicas.",
-            "Start the missing voters, restart those that hang, or repair the network to them."),
+            "Start the missing voters, restart those that hang, or repair the network to them. A voter that runs with an empty disk counts as missing until the others are back."),
     CLUSTER_CONFLICT(
             CRITICAL,
             "The node is not ready, and clients may reach the wrong cluster.",

@@ -70,6 +70,9 @@ final class LostLogIT {
             cluster.eventually(() ->
                     assertThat(status()).contains("set aside for abandoned-0").doesNotContain("log-lost"));
             assertThat(values("kept")).containsExactly("old 0", "old 1");
+            cluster.eventually(
+                    () -> assertThat(type("", "events", "--last", "500").lines())
+                            .anyMatch(it -> it.contains("kept may have lost acknowledged records")));
 
             assertThat(setAside(0)).contains("abandoned-0/");
             assertThat(type(setAside(0, "export", "abandoned-0"), "produce", "abandoned", "--json")
