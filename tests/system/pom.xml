@@ -135,7 +135,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- Only the optimizing compiler uses the processor's instructions for ciphers and digests. It gets nothing else. -->
+            <!-- Only the optimizing compiler uses the processor's instructions for ciphers and hashes. It gets nothing else. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
