@@ -46,7 +46,8 @@ public final class NodeJvm {
 
     private static final List<String> CHECKS = List.of("-ea:io.tailrace...", PROBED);
 
-    private static final long TIMEOUT_S = 180;
+    /** The recording shares the cores with the first tests. If it is given up, all later nodes start slowly. */
+    private static final long TIMEOUT_S = 360;
 
     /** The JVM's flags for the archive, once it is known whether there is one; guarded by the class. */
     private static List<String> archive;
