@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Few rules: those that find faults, none about looks.
 
-const BROWSER = ['AbortController', 'AbortSignal', 'Blob', 'CompressionStream', 'DOMParser', 'DecompressionStream', 'IntersectionObserver', 'Intl', 'MutationObserver', 'Node', 'ResizeObserver', 'Response', 'SVGElement', 'TextDecoder', 'TextDecoderStream',
+const BROWSER = ['AbortController', 'AbortSignal', 'Blob', 'CompressionStream', 'DOMException', 'DOMParser', 'DecompressionStream', 'IntersectionObserver', 'Intl', 'MutationObserver', 'Node', 'ResizeObserver', 'Response', 'SVGElement', 'TextDecoder', 'TextDecoderStream',
   'TextEncoder', 'URL', 'URLSearchParams', 'addEventListener', 'atob', 'btoa', 'clearInterval', 'clearTimeout', 'console', 'crypto', 'document', 'fetch', 'getSelection', 'history', 'innerHeight', 'localStorage', 'sessionStorage',
   'location', 'matchMedia', 'navigator', 'performance', 'queueMicrotask', 'removeEventListener', 'requestAnimationFrame', 'scrollTo', 'scrollY', 'setInterval', 'setTimeout', 'structuredClone', 'process', 'Buffer'];
 
