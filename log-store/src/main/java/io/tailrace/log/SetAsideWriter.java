@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * may run {@link #copyPiece} while the shard uses the log, but not this writer.
  */
 public final class SetAsideWriter implements AutoCloseable {
-    /** The bytes between two syncs, so that the syncs of producers never wait for more. */
+    /** The copy is synced after this many bytes, so that it cannot delay a producer's fsync for long. */
     private static final int PIECE_BYTES = 1 << 20;
 
     private static final int BUFFER_BYTES = 128 << 10;

@@ -88,7 +88,7 @@ public final class Authority {
         return newest == null ? null : prove(claim.partition(), claim.leaderEpoch(), newest.handingOver());
     }
 
-    /** Returns the proof for a follower's role, or null. A departing one may be the last to learn that it has left the ISR. */
+    /** Returns proof that the follower's role is current, or null. A departing follower gets none, because it may have left the ISR unknowingly. */
     public @Nullable Proof proveFollower(PartitionKey key, int appliedEpoch, int nodeId) {
         return isDeparting(key, nodeId) ? null : prove(key, appliedEpoch, false);
     }

@@ -136,7 +136,7 @@ public final class CoordinatorHost<Q, A, F> {
         onImage.accept(image);
     }
 
-    /** Parsing costs more than the rest of an update, and few images change a setting. */
+    /** Parses the topic's configuration only if it has changed, because parsing dominates a metadata update. */
     private void updateMaxMessageBytes(ClusterImage image, TopicImage topic) {
         List<Map<String, ?>> configs = List.of(image.brokerConfigs(), topic.configs());
         if (!configs.equals(parsedConfigs)) {

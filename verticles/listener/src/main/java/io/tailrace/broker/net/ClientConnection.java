@@ -73,7 +73,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Once the oldest request has run this long, further large requests would only wait behind it. */
     private static final long MAX_PIPELINE_NANOS = 1_000_000_000;
 
-    /** Longer than the command that disconnects a user takes. */
+    /** How long a dismissed connection stays open, so that the disconnect command gets its response. */
     private static final long DISMISSAL_MS = 5_000;
 
     private final ContextInternal context;

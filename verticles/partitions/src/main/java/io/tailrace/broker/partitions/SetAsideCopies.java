@@ -37,7 +37,7 @@ final class SetAsideCopies {
     private @Nullable Copy copy;
     private long wantedMs;
 
-    /** Not null while the worker has the writer. */
+    /** The running copy task, or null. While it runs, only the worker may use the writer. */
     private @Nullable Future<?> piece;
 
     private boolean isStopping;
@@ -98,7 +98,7 @@ final class SetAsideCopies {
         });
     }
 
-    /** Drops a finished copy whose follower has lost its leader or its log, or no longer diverges. */
+    /** Deletes a finished copy that the follower has not asked for within {@link #MAX_UNWANTED_MS}. */
     void tick(long nowMs) {
         if (piece == null && isUnwanted(nowMs)) {
             drop();
@@ -117,7 +117,7 @@ final class SetAsideCopies {
         }
     }
 
-    /** Drops the copy when the worker has left it. The next start begins it again. */
+    /** Waits for the worker, and deletes the unfinished copy. After a restart, the follower copies again. */
     Future<?> close() {
         isStopping = true;
         Future<?> idle = piece == null ? Future.succeededFuture() : piece;

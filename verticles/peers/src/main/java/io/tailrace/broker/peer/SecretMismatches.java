@@ -15,7 +15,7 @@ final class SecretMismatches {
     /** A refusal only closes the connection, as a stopping node also does once. */
     static final int MIN_FAILURES = 3;
 
-    /** A node that is no longer dialled is forgotten after this time. */
+    /** A node's entry expires this long after its last failed handshake. */
     static final long EXPIRY_MS = 60_000;
 
     private record Failures(String cause, long count, long lastMs) {}

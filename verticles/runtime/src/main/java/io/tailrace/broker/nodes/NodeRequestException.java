@@ -39,7 +39,7 @@ public final class NodeRequestException extends ReplyException {
                 type == ReplyFailure.NO_HANDLERS ? Outcome.NOT_SENT : Outcome.UNKNOWN, type, failure.getMessage());
     }
 
-    /** Returns the failure of a request that its sender or its receiver has given up. */
+    /** Returns the exception for a request that the sender or the receiver has abandoned. */
     static NodeRequestException abandoned(String reason) {
         return new NodeRequestException(Outcome.UNKNOWN, ReplyFailure.ERROR, reason);
     }

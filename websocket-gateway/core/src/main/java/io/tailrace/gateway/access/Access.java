@@ -45,7 +45,7 @@ public interface Access {
         return "";
     }
 
-    /** Returns a value that equals an earlier one only if no {@link Basis} has ended in between, except by its age. */
+    /** Returns a value that changes with each password, signing key or trust store. An expiry does not change it. */
     default Object credentialsVersion() {
         return "";
     }

@@ -160,7 +160,7 @@ public final class Revocations {
         return isLoaded && !isOutdated();
     }
 
-    /** Returns true if this node may have missed revocations, or the deletion of an issuer, for too long. */
+    /** Returns true if this node has not confirmed its revocations and metadata within {@link #MAX_AGE_MS}. */
     public boolean isOutdated() {
         return steadyMs.getAsLong() - confirmedMs > MAX_AGE_MS;
     }
