@@ -150,6 +150,7 @@ nav:
       - reference/jmx.md
       - reference/backup-status.md
       - Gateway protocol: reference/gateway-protocol.md
+      - Filters and values: reference/filters.md
       - generated/apis.md
       - Schema formats: reference/schema-formats.md
       - reference/glossary.md

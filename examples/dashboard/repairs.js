@@ -8,11 +8,12 @@ const repairs = tailrace.table('repairs', { filter: { json: { status: 'open' } }
 
 try {
   for await (const rows of repairs) {
-    state.textContent = repairs.partial ? 'incomplete' : repairs.state;
+    state.textContent = repairs.partial ? 'may be outdated' : repairs.state;
     document.querySelector('#repairs tbody').replaceChildren(...rows.toSorted((a, b) => a.key.localeCompare(b.key)).map(newRow));
   }
 } catch (error) {
   state.textContent = error.message;
+  document.querySelector('#repairs tbody').replaceChildren();
 }
 
 function newRow({ key, json }) {

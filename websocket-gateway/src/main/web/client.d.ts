@@ -12,13 +12,13 @@ export interface TailraceRecord {
   key: Bytes;
   value: Bytes;
   headers: [name: string, value: Bytes][];
-  /** Present if the key or the value names a schema of the registry. */
+  /** Present if the key or the value names a schema of the registry, or has the topic's number format. */
   decoded?: { key?: Decoded; value?: Decoded };
 }
 
 /** A key or value as the node has decoded it; it has either `json` or `error`. */
 export interface Decoded {
-  /** Missing if a header names an unknown GUID. */
+  /** Missing for a number, and if a header names an unknown GUID. */
   id?: number;
   format?: 'AVRO' | 'PROTOBUF' | 'JSON';
   /** JSON text. */
@@ -30,11 +30,17 @@ export interface Decoded {
 export interface JsonRecord<T = any> extends TailraceRecord {
   /**
    * The parsed value; null if there is none. Throws a TailraceError if the value is neither JSON nor decoded by a schema. In decoded
-   * values, whole numbers beyond Number.MAX_SAFE_INTEGER are strings.
+   * values, whole numbers beyond Number.MAX_SAFE_INTEGER are strings. In plain JSON, they are if a number would lose digits.
    */
   readonly json: T;
   /** The same for the key. */
   readonly keyJson: any;
+  /** As `json`, with a string for each whole number beyond Number.MAX_SAFE_INTEGER, and for each fraction that would lose digits. */
+  readonly exactJson?: any;
+  /** The content of Kafka Connect's `{ schema, payload }`, with decimals as numbers and times in ISO 8601. For other values it equals `json`. */
+  readonly payload?: any;
+  /** The same for the key. */
+  readonly keyPayload?: any;
   /** The end user whose token wrote the record: the header `tailrace.sender`, which the broker sets and pages cannot. */
   readonly sender?: string;
 }
@@ -82,18 +88,38 @@ export type SubscriptionEvent =
   /** `lost`: another member already owns the partitions. */
   | { type: 'revoked'; partitions: number[]; lost: boolean };
 
-type Field = string | number | boolean | null;
+type Ordered = string | number | bigint | Date;
+type Field = Ordered | boolean | null;
+
+/** Tests by path, such as "customer.name", "items.0.sku", "items.*.sku" for any item, or "$" for a single number or text. */
+export interface FieldTests {
+  [path: string]:
+    | Field
+    | { eq?: Field; ne?: Field; in?: readonly Field[] | ReadonlySet<Field>; lt?: Ordered; le?: Ordered; gt?: Ordered; ge?: Ordered; prefix?: string };
+}
 
 export interface Filter {
-  key?: string;
-  keyPrefix?: string;
-  headers?: { [name: string]: string | { prefix: string } };
-  /** Tests of JSON values by path, such as "customer.name", "items.0.sku", or "items.*.sku" for any item. */
-  json?: {
-    [path: string]:
-      | Field
-      | { eq?: Field; ne?: Field; lt?: number | string; le?: number | string; gt?: number | string; ge?: number | string; prefix?: string };
-  };
+  /** The stored key, as `key` of a record has it. An object or a BigInt is compared with the decoded key. */
+  key?: string | Uint8Array | bigint | object;
+  keyPrefix?: string | Uint8Array;
+  /** Tests of the decoded key, or its value if that is a single number or text. */
+  keyJson?: FieldTests | Field;
+  headers?: { [name: string]: string | Uint8Array | { prefix: string | Uint8Array } };
+  json?: FieldTests;
+}
+
+export interface Observer<T> {
+  next?(value: T): void;
+  error?(error: any): void;
+  complete?(): void;
+}
+
+/** Works as a store in Svelte, with the async pipe of Angular, and with `from` of RxJS. */
+export interface Subscribable<T> {
+  /** Each listener gets all values. When the last one unsubscribes, the node stops sending. Only a table can then be subscribed again. */
+  subscribe(listener: Observer<T> | ((value: T) => void)): (() => void) & { unsubscribe(): void };
+  /** The reason of a failure. */
+  readonly error?: Error;
 }
 
 export interface SubscribeOptions {
@@ -128,7 +154,7 @@ export interface SubscribeOptions {
   onEvent?: (event: SubscriptionEvent) => void;
 }
 
-export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<T>>, AsyncDisposable {
+export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<T>>, Subscribable<JsonRecord<T>>, AsyncDisposable {
   /** The current position. Pass it to `from` as `{ tokens }` to resume there, even in another page or on another day. */
   readonly tokens: string[];
   /** Set with `from: { last }`, once the subscription is open. */
@@ -150,20 +176,42 @@ export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<
 export interface TableOptions extends Pick<SubscribeOptions, 'partitions' | 'window' | 'decode' | 'signal'> {
   /** A key is a row while its newest record matches. */
   filter?: Filter;
+  /** One to four paths of fields, "$key" or "$timestamp". A leading "-" descends. Rows without the field come last, and ties sort by key. */
+  orderBy?: string | readonly string[];
+  /** The table has only the first rows of its order: 0 to 10,000. */
+  limit?: number;
+  /** Whether the node counts all matching rows. */
+  total?: boolean;
+  /** The result of an earlier `save`. It is ignored if it is of another user, topic or query. */
+  restore?: SavedTable | null;
   /** The least time between two rounds of changes. The last value of a key always comes. */
   everyMs?: number;
   onEvent?: (event: { type: 'open' | 'reconnecting' }) => void;
 }
 
+/** Opaque data that survives JSON.stringify and IndexedDB. It has the rows in the clear. */
+export interface SavedTable {
+  readonly format: number;
+}
+
 /** Yields all rows when the snapshot is complete, and after each change of rows or state. Changes between two iterations are merged. */
-export interface Table<T = any> extends AsyncIterableIterator<JsonRecord<T>[]>, AsyncDisposable {
-  /** The newest record of each key. The one that changed last is at the end. */
+export interface Table<T = any> extends AsyncIterableIterator<JsonRecord<T>[]>, Subscribable<JsonRecord<T>[]>, AsyncDisposable {
+  /** The newest record of each key. Without `orderBy` and `limit`, the one that changed last is at the end. */
   readonly rows: JsonRecord<T>[];
   readonly size: number;
   /** The rows are current only while the state is "live". */
   readonly state: 'connecting' | 'live' | 'reconnecting' | 'failed' | 'closed';
-  /** True if rows can be missing or outdated, as while a partition is offline. */
+  /** True if rows can be missing or outdated, as while a partition is offline or the node is seconds behind. */
   readonly partial: boolean;
+  /** With the option `total`: the number of matching rows, also beyond `limit`. */
+  readonly total: number | undefined;
+  /** What the node has noticed about the topic, such as a retention that deletes unchanged rows. */
+  readonly warnings: { code: string; text: string }[];
+  /** Resolves to the first truthy result of the test, which runs while the table is live. Rejects if the table ends. */
+  until<R>(test: (rows: JsonRecord<T>[]) => R, options?: { signal?: AbortSignal }): Promise<NonNullable<R>>;
+  /** Returns the rows and their position for the option `restore`; undefined while a snapshot loads. */
+  save(): SavedTable | undefined;
+  /** Takes the stored key, or the decoded one. */
   get(key: NonNullable<PublishOptions['key']>): JsonRecord<T> | undefined;
 }
 
@@ -230,7 +278,7 @@ export interface PresenceOptions {
 }
 
 /** Yields the whole list at first and after each change. Changes between two iterations are merged. */
-export interface Presence extends AsyncIterableIterator<Member[]>, AsyncDisposable {
+export interface Presence extends AsyncIterableIterator<Member[]>, Subscribable<Member[]>, AsyncDisposable {
   readonly members: Member[];
   /** The id of this client in the list, if it is in there. */
   readonly member?: string;

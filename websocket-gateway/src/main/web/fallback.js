@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // The connection of client.js where no WebSocket gets through. client.js loads this file only then.
 
+import { PROTOCOL_ERROR } from './client/close-codes.js';
 import { OPEN_MS } from './client/timing.js';
 import { EventSocket } from './fallback/event-socket.js';
-import { BROKEN, PollingSocket, openPolling } from './fallback/polling-socket.js';
+import { BROKEN, PollingSocket, closePolling, openPolling } from './fallback/polling-socket.js';
 
 /** The first attempt to open a WebSocket again comes soon, as the server may only have been restarted. */
 const FIRST_PAUSE_MS = 10_000;
 const LONGEST_PAUSE_MS = 600_000;
+
+/** A WebSocket counts as blocked if it takes this much more than twice the time of a polled connection. */
+const GRACE_MS = 1_000;
 
 /** The addresses at which long polling has worked. @type {Set<string>} */
 const polled = new Set();
@@ -34,10 +38,11 @@ class FallbackSocket {
   #pauseMs = FIRST_PAUSE_MS;
   #retry = () => this.#tryWebSocket();
 
-  constructor(url, WebSocket) {
+  /** @param {boolean} isInDoubt whether WebSockets may have failed only because the node was busy */
+  constructor(url, WebSocket, isInDoubt) {
     this.#url = url;
     this.#WebSocket = WebSocket;
-    this.#open().catch(() => this.close());
+    this.#open(isInDoubt).catch(() => this.close());
   }
 
   get bufferedAmount() {
@@ -60,19 +65,47 @@ class FallbackSocket {
     queueMicrotask(() => this.onclose({ code }));
   }
 
-  async #open() {
+  async #open(isInDoubt) {
     const url = this.#url.replace(/^ws/, 'http');
-    const secret = await openPolling(url, this.#over.signal).catch((failure) => {
+    const startedAt = performance.now();
+    // Both connections wait in the node's queue of handshakes. So a busy node delays both, and a proxy blocks only one.
+    const probe = isInDoubt ? this.#probe() : undefined;
+    const opened = await openPolling(url, this.#over.signal).catch((failure) => {
       // To a page of another origin, the refusal of an older node looks like a network error.
       if (polled.has(url) || !(failure instanceof TypeError)) throw failure;
     });
     this.#over.signal.throwIfAborted();
-    if (secret) polled.add(url);
+    if (opened) polled.add(url);
+    const tookMs = performance.now() - startedAt;
+    if (probe && (await probe(opened ? Math.min(GRACE_MS + tookMs, OPEN_MS - GRACE_MS - tookMs) : 0))) {
+      if (opened) closePolling(url, opened);
+      return this.close(); // the client's next attempt is a WebSocket
+    }
+    this.#over.signal.throwIfAborted();
     const owner = { onMessage: (data) => this.onmessage({ data }), close: (code) => this.close(code) };
-    this.#transport = secret ? new PollingSocket(url, secret, owner) : new EventSocket(url, owner);
+    this.#transport = opened ? new PollingSocket(url, opened, owner) : new EventSocket(url, owner);
     globalThis.addEventListener?.('online', this.#retry);
     this.#wait();
     this.onopen();
+  }
+
+  /** Opens a WebSocket. The returned function waits for at most some milliseconds, and resolves to true if a frame has come back. */
+  #probe() {
+    const trial = (this.#trial = new this.#WebSocket(this.#url, 'tailrace.v1.json'));
+    let settle;
+    const works = new Promise((resolve) => (settle = resolve));
+    // A "hello" would need the token. A node answers any other first frame by closing with a reason.
+    trial.onopen = () => trial.send('{"type":"ping"}');
+    trial.onerror = () => settle(false);
+    trial.onclose = ({ code, reason }) => settle(code === PROTOCOL_ERROR && Boolean(reason));
+    return (waitMs) => {
+      const late = setTimeout(settle, Math.max(0, waitMs), false);
+      return works.finally(() => {
+        clearTimeout(late);
+        this.#trial = undefined;
+        trial.close(1000);
+      });
+    };
   }
 
   #wait() {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Gateway, JsonRecord, Member, Presence, PresenceOptions, SubscribeOptions, TableOptions } from './client.js';
+import type { Gateway, JsonRecord, Member, Presence, PresenceOptions, SubscribeOptions, Table, TableOptions } from './client.js';
 
 /** An application's wrapper of a client needs only the methods that it had in earlier releases. */
 export type HookClient = Omit<Gateway, 'table' | 'onLogin'> & Partial<Gateway>;
@@ -27,8 +27,8 @@ export interface TopicOptions extends Omit<SubscribeOptions, 'signal'> {
 
 export interface TableHookOptions extends Omit<TableOptions, 'signal'>, Pick<TopicOptions, 'client' | 'limit' | 'json' | 'onUnreadable'> {}
 
-export interface TableView<T> extends Omit<TopicView<T>, 'records'>, Pick<TopicProgress, 'loading' | 'partial' | 'unreadable'> {
-  /** The newest record of each key. The one that changed last is at the end. */
+export interface TableView<T> extends Omit<TopicView<T>, 'records'>, Pick<TopicProgress, 'loading' | 'partial' | 'unreadable'>, Pick<Table, 'total' | 'warnings'> {
+  /** The newest record of each key. Without `orderBy`, the one that changed last is at the end. */
   rows: ViewRecord<T>[];
 }
 
@@ -65,6 +65,8 @@ export interface TopicActions {
   /** Adds 50 older records, or `count` up to 1000, to the list's start, and raises the list's limit by as many. It never rejects. */
   loadOlder(count?: number): Promise<void>;
 }
+
+export type TableActions<T> = Pick<TopicActions, 'retry'> & Pick<Table<T>, 'until' | 'save'>;
 
 export interface MembersOptions extends Omit<PresenceOptions, 'signal'> {
   /** The gateway that client.js came from, if not given. */

@@ -6,31 +6,40 @@ import { MembersFeed, NO_MEMBERS } from './feed/members-feed.js';
 import { Selection } from './feed/selection.js';
 import { joinFeed } from './feed/shared-feed.js';
 import { TableFeed } from './feed/table-feed.js';
-import { START } from './feed/view.js';
+import { START, optionsKey } from './feed/view.js';
 
-export { NO_MEMBERS, START };
+export { NO_MEMBERS, START, optionsKey };
 
 /**
  * Calls `show` with a new view when something has changed, until the function that it returns is called. With a mode of the current state
  * ("latest-per-key", "sample") the list has one record of each key, the one that changed last at the end; from "earliest" it is a table.
- * The returned function has the methods `loadOlder` and `retry`. Calls with equal options share a subscription.
+ * The returned function has the methods `loadOlder` and `retry`, and for a table `until` and `save`. Calls with equal options share a subscription.
  *
  * @param {any} client
  * @param {string} topic
  * @param {Record<string, any>} options
  * @param {(view: typeof START) => void} show
  */
-export function follow(client, topic, { onEvent, onGap, onUnreadable, json = Boolean(onUnreadable), ...options }, show) {
+export function follow(client, topic, { onEvent, onGap, onUnreadable, restore, json = Boolean(onUnreadable), ...options }, show) {
   const isKeyed = ['latest-per-key', 'sample'].includes(options.mode);
   // An application's wrapper of a client may have only `subscribe`.
   const Feed = isKeyed && options.from === 'earliest' && !options.group && client.table ? TableFeed : ListFeed;
   const selection = new Selection(json, onUnreadable);
-  const own = copyOf(options);
+  const own = { ...copyOf(options), ...(restore && { restore }) };
   // Each member of a group gets its own records.
   const key = options.group ? undefined : ['records', topic, options];
   const { shared, leave } = joinFeed(client, key, START, (sink) => new Feed(client, topic, own, sink), { onEvent, onGap, show: (view) => show(selection.of(view)) });
   if ((options.from ?? 'latest') === 'latest') selection.exclude(shared.view.records);
-  return Object.assign(leave, { loadOlder: async (count) => shared.feed?.loadOlder?.(count), retry: () => shared.restart() });
+  return Object.assign(leave, {
+    loadOlder: async (count) => shared.feed?.loadOlder?.(count),
+    retry: () => shared.restart(),
+    until: (test, how) => shared.feed?.until((records) => test(selection.of({ ...START, records }).records), how) ?? noTable(),
+    save: () => shared.feed?.save(),
+  });
+}
+
+export function noTable() {
+  return Promise.reject(new Error('until() needs a mounted component with an open table'));
 }
 
 /** Returns the options of `follow` for a table. @param {Record<string, any>} options */
@@ -76,6 +85,7 @@ export function followMembers(client, topic, { onEvent, onSignal, data, ...optio
 
 /** A feed outlives the component that opened it, which may change its options in place. @param {Record<string, any>} options */
 function copyOf(options) {
+  if (options instanceof Set) return new Set(options);
   if (Array.isArray(options)) return options.map(copyOf);
   return options?.constructor === Object ? Object.fromEntries(Object.entries(options).map(([name, it]) => [name, copyOf(it)])) : options;
 }

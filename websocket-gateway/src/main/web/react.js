@@ -3,14 +3,11 @@
 
 import { useCallback, useEffect, useMemo, useRef, useState, useSyncExternalStore } from 'react';
 import { tailrace } from './client.js';
-import { NO_MEMBERS, START, follow, followMembers, tableOptions } from './feed.js';
+import { NO_MEMBERS, START, follow, followMembers, noTable, optionsKey, tableOptions } from './feed.js';
 
 /** The newest records of a topic. The subscription lives as long as the component, and begins anew when client, topic or options change. */
-export function useTopic(topic, { client = tailrace, ...options } = {}) {
-  const [view, feed] = useFeed(START, client, topic, options, (own, show) => {
-    const stop = follow(client, topic, own, show);
-    return { ...stop, stop };
-  });
+export function useTopic(topic, options = {}) {
+  const [view, feed] = useRecords(topic, options);
   const retry = useCallback(() => feed.current?.retry(), []);
   const loadOlder = useCallback(async (count) => feed.current?.loadOlder(count), []);
   return useMemo(() => ({ ...view, retry, loadOlder }), [view, retry, loadOlder]);
@@ -18,11 +15,22 @@ export function useTopic(topic, { client = tailrace, ...options } = {}) {
 
 /** The newest record of each key that matches the filter. */
 export function useTable(topic, options = {}) {
-  const view = useTopic(topic, tableOptions(options));
+  const [view, feed] = useRecords(topic, tableOptions(options));
+  const retry = useCallback(() => feed.current?.retry(), []);
+  const until = useCallback((test, how) => feed.current?.until(test, how) ?? noTable(), []);
+  const save = useCallback(() => feed.current?.save(), []);
   return useMemo(() => {
-    const { records: rows, state, error, loading, partial, unreadable, retry } = view;
-    return { rows, state, error, loading, partial, unreadable, retry };
-  }, [view]);
+    const { records: rows, state, error, loading, partial, unreadable, total, warnings } = view;
+    return { rows, state, error, loading, partial, unreadable, total, warnings, retry, until, save };
+  }, [view, retry, until, save]);
+}
+
+/** Saved rows count only at the start, so newer ones do not restart the feed. */
+function useRecords(topic, { client = tailrace, restore, ...options }) {
+  return useFeed(START, client, topic, options, (own, show) => {
+    const stop = follow(client, topic, { ...own, restore }, show);
+    return { ...stop, stop };
+  });
 }
 
 /** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */
@@ -51,7 +59,7 @@ function useFeed(start, client, topic, options, open) {
   });
   const functions = Object.keys(options).filter((name) => name !== 'onEvent' && typeof options[name] === 'function');
   // Options are a new object at each rendering, so their content counts.
-  const wish = JSON.stringify([topic, options, functions]);
+  const wish = optionsKey([topic, options, functions]);
   useEffect(() => {
     if (!topic) return undefined;
     const calls = Object.fromEntries(['onEvent', ...functions].map((name) => [name, (...given) => latest.current[name]?.(...given)]));

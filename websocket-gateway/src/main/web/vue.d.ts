@@ -2,7 +2,7 @@
 
 import type { MaybeRefOrGetter, ShallowRef } from 'vue';
 import type { ConnectionState, Gateway } from './client.js';
-import type { MembersActions, MembersOptions, MembersView, TableHookOptions, TableView, TopicActions, TopicOptions, TopicProgress, TopicView } from './feed.js';
+import type { MembersActions, MembersOptions, MembersView, TableActions, TableHookOptions, TableView, TopicActions, TopicOptions, TopicProgress, TopicView } from './feed.js';
 
 export type { MembersOptions, MembersView, TableHookOptions, TableView, TopicOptions, TopicState, TopicView, ViewRecord } from './feed.js';
 
@@ -21,7 +21,7 @@ export function useTopic<T = any>(
 export function useTable<T = any>(
   topic: MaybeRefOrGetter<string | null | undefined>,
   options?: MaybeRefOrGetter<TableHookOptions>,
-): Refs<TableView<T>> & Pick<TopicActions, 'retry'>;
+): Refs<TableView<T>> & TableActions<T>;
 
 /** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */
 export function usePresence(

@@ -3,15 +3,20 @@
 
 import { getCurrentInstance, onMounted, shallowRef, toRaw, toValue, watch, watchEffect } from 'vue';
 import { tailrace } from './client.js';
-import { NO_MEMBERS, START, follow, followMembers, tableOptions } from './feed.js';
+import { NO_MEMBERS, START, follow, followMembers, noTable, optionsKey, tableOptions } from './feed.js';
 
 /** The newest records of a topic. The subscription lives as long as the component, and begins anew when client, topic or options change. Topic and options can be refs or getters. */
 export function useTopic(topic, options = {}) {
+  const { refs, feed } = useRecords(topic, options);
+  return { ...refs, retry: () => feed()?.retry(), loadOlder: async (count) => feed()?.loadOlder(count) };
+}
+
+function useRecords(topic, options) {
   const { refs, show } = refsOf(START);
   let feed;
   whenMounted(() =>
     watch(
-      [() => toValue(options).client, () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined }])],
+      [() => toValue(options).client, () => optionsKey([toValue(topic), { ...toValue(options), client: undefined, restore: undefined }])],
       (wish, before, onCleanup) => {
         show(START);
         const { client = tailrace, ...own } = toValue(options);
@@ -20,13 +25,15 @@ export function useTopic(topic, options = {}) {
       },
       { immediate: true },
     ));
-  return { ...refs, retry: () => feed?.retry(), loadOlder: async (count) => feed?.loadOlder(count) };
+  return { refs, feed: () => feed };
 }
 
 /** The newest record of each key that matches the filter. */
 export function useTable(topic, options = {}) {
-  const { records: rows, state, error, loading, partial, unreadable, retry } = useTopic(topic, () => tableOptions(toValue(options)));
-  return { rows, state, error, loading, partial, unreadable, retry };
+  const { refs, feed } = useRecords(topic, () => tableOptions(toValue(options)));
+  const { records: rows, state, error, loading, partial, unreadable, total, warnings } = refs;
+  const until = (test, how) => feed()?.until(test, how) ?? noTable();
+  return { rows, state, error, loading, partial, unreadable, total, warnings, retry: () => feed()?.retry(), until, save: () => feed()?.save() };
 }
 
 /** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */

@@ -56,6 +56,10 @@ test('the page compares times as the broker does', () => {
     ['2026-13-01T12:00:00.500Z', '2026-13-01T12:00:00Z', '<'],
     ['12:00+19:00', '11:00Z', '>'],
     ['25:00', '25:00:00', '<'],
+    // Digits compare as numbers.
+    ['7.00', '100', '<'],
+    ['19.90', '"100"', '<'],
+    ['12345678901234567.89', '12345678901234567.88', '>'],
     ['urn:a', 'urn:a', '='],
   ]) {
     const avro = record(new Uint8Array([value.length << 1, ...Buffer.from(value)]));

@@ -3,9 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { firstValueFrom, from } from 'rxjs';
 import { follow } from '../../main/web/feed.js';
 import { SINGLE_HOOKS, unref } from './frameworks.js';
-import { rowsFrame, scripted, until } from './mock-server.js';
+import { rowsFrame, scripted, settled, until } from './mock-server.js';
 
 Math.random = () => 0; // no backoff
 
@@ -79,13 +80,138 @@ test('at an older node the page builds the table, and loads it again after a bre
   assert.equal(text(table.rows), 'a=2');
 });
 
-test('a filtered table that exceeds the node continues as a partial one', async (t) => {
+const QUERIES = () => ({ features: ['queries', 'table'], user: 'User:ANONYMOUS' });
+
+for (const options of [{ filter: { json: { status: 'open' } } }, { filter: { headers: { a: 'b' } } }, { orderBy: 'a' }, { limit: 0 }, { total: true }]) {
+  test(`a table with ${JSON.stringify(options)} fails where the node cannot keep it`, async (t) => {
+    const node = scripted(t, QUERIES);
+    const { first } = await opened(node, options);
+    node.say({ type: 'err', code: 'limit' });
+    await assert.rejects(first, { code: 'limit' });
+    await assert.rejects(scripted(t, () => ({})).client.table('t', options).next(), { code: 'unsupported' });
+  });
+}
+
+test('a table of keys that exceeds the node is built in the page', async (t) => {
   const node = scripted(t);
-  const { table } = await opened(node, { filter: { json: { status: 'open' } } });
+  const { table } = await opened(node, { filter: { keyPrefix: 'a' } });
   node.say({ type: 'err', code: 'limit' });
   assert.equal((await node.opening(2)).mode, 'latest-per-key');
   node.say({ type: 'subbed', positions: {} });
-  assert.deepEqual([table.state, table.partial], ['live', true]);
+  node.say({ type: 'data', partition: 0, bytes: 1, records: ['1', 'null', '{"schema":null,"payload":null}'].map((value, i) => ({ key: `a${i}`, value })) });
+  assert.deepEqual([text(table.rows), table.state, table.partial], ['a0=1', 'live', false]);
+});
+
+test('a window has the order, the total and the warnings of the node', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {});
+  const node = scripted(t, QUERIES);
+  const { table } = await opened(node, { orderBy: '-n', limit: 2, total: true });
+  node.say(rowsFrame({ a: 1, b: 2 }, { reset: true, ranks: ['8', '7'], total: 9, warnings: [{ code: 'retention', text: 'a week' }] }));
+  node.say(rowsFrame({ c: 3 }, { ranks: ['6'], token: undefined, tokenSuffix: '+' }));
+  assert.deepEqual([text(table.rows), table.size, table.total, table.warnings.length, warn.mock.callCount(), table.save().token], ['c=3,b=2', 2, 9, 1, 1, 't+']);
+});
+
+test('all observers get each version, and the last one to leave closes a quiet table', async (t) => {
+  const node = scripted(t);
+  const table = node.client.table('t');
+  const seen = [[], [], []];
+  const subscriptions = [from(table), from(table), table].map((source, i) => source.subscribe((rows) => seen[i].push(text(rows))));
+  assert.deepEqual(seen, [[], [], ['']]); // Svelte needs a value at once
+  const { id } = await node.opening(1);
+  for (const a of [0, 1, 2]) {
+    node.say(rowsFrame({ a }, { reset: a === 0 }));
+    await until(() => seen.every((it) => it.at(-1) === `a=${a}`));
+  }
+  for (const it of subscriptions) it.unsubscribe();
+  assert.deepEqual(node.sent('unsub'), [{ type: 'unsub', id }]);
+
+  const again = firstValueFrom(from(table));
+  assert.equal((await node.opening(2)).token, 't');
+  node.say(rowsFrame({ late: 7 }, { id }));
+  node.say(rowsFrame({ b: 3 }));
+  assert.equal(text(await again), 'a=2,b=3');
+});
+
+test('a logout empties a store, also one without subscribers, and fails an observer', async (t) => {
+  t.mock.method(console, 'error', () => {});
+  const node = scripted(t);
+  const tables = [node.client.table('t'), node.client.table('t')];
+  const shown = [];
+  const stops = tables.map((table, i) => table.subscribe((rows) => (shown[i] = text(rows))));
+  for (const number of [1, 2]) node.say(rowsFrame({ a: 1 }, { id: (await node.opening(number)).id, reset: true }));
+  await until(() => shown.join() === 'a=1,a=1');
+  stops[1]();
+  const failure = new Promise((error) => tables[0].subscribe({ error }));
+  node.client.logout();
+  tables[1].subscribe((rows) => (shown[1] = text(rows)));
+  assert.deepEqual([(await failure).code, shown], ['logged-out', ['', '']]);
+});
+
+test('observers share the records of a subscription', async (t) => {
+  const node = scripted(t);
+  const records = from(node.client.subscribe('t'));
+  const firsts = Promise.all([firstValueFrom(records), firstValueFrom(records)]);
+  await node.opening(1);
+  node.say({ type: 'data', partition: 0, bytes: 1, records: [{ offset: 4, value: '1' }] });
+  assert.deepEqual([(await firsts).map((it) => it.offset), node.sent('unsub').length], [[4, 4], 1]);
+});
+
+test('until waits for a live table that passes the test', async (t) => {
+  const node = scripted(t);
+  const table = node.client.table('t');
+  const gone = table.until((rows) => !table.get('a') && rows);
+  await node.opening(1);
+  node.say(rowsFrame({ a: 1 }, { reset: true }));
+  node.say(rowsFrame({ b: 2 }, { removed: ['a'] }));
+  assert.equal(text(await gone), 'b=2');
+  const abort = new AbortController();
+  const pending = Promise.allSettled([table.until(() => false, abort), table.until(() => false)]);
+  abort.abort();
+  table.return();
+  assert.deepEqual((await pending).map((it) => it.reason.name), ['AbortError', 'TailraceError']);
+});
+
+test('saved rows return only to their user and their query', async (t) => {
+  const nodeFor = (sub, isOnline = true) => scripted(t, () => (isOnline ? { features: ['table'], user: `shop/${sub}` } : null), { token: () => `${btoa(JSON.stringify({ user: 'shop', sub }))}.x` });
+  const saved = async (sub) => {
+    const node = nodeFor(sub);
+    const { table } = await opened(node);
+    node.say(rowsFrame({ a: 1 }, { reset: true }));
+    return JSON.parse(JSON.stringify(table.save()));
+  };
+  const [ofMira, ofGuest] = [await saved('mira'), await saved('')];
+  for (const [sub, options, offline, token] of [
+    ['mira', { restore: ofMira }, 'a=1', 't'],
+    ['zoe', { restore: ofMira }, '', undefined],
+    ['mira', { restore: ofMira, filter: { key: 'b' } }, '', undefined],
+    ['mira', { restore: { ...ofMira, rows: 7 } }, '', undefined],
+    ['', { restore: ofGuest }, '', 't'], // only the node knows whether this guest has the same keys
+  ]) {
+    const unconnected = nodeFor(sub, false).client.table('t', options);
+    unconnected.next();
+    await settled();
+    const node = nodeFor(sub);
+    const { table } = await opened(node, options);
+    assert.deepEqual([text(unconnected.rows), text(table.rows), (await node.opening(1)).token], [offline, offline, token]);
+    node.say(rowsFrame({ b: 2 }, { reset: !token }));
+    assert.equal(text(table.rows), token ? 'a=1,b=2' : 'b=2');
+  }
+});
+
+test('a filter that JSON would change is rejected', async (t) => {
+  const { client } = scripted(t);
+  for (const a of [new Set(['open']), new Map(), /a/, NaN, () => true, new Date(NaN), Promise.resolve(), { in: [undefined] }]) {
+    for (const call of ['table', 'subscribe']) await assert.rejects(client[call]('t', { filter: { json: { a } } }).next(), /filter\.json\.a/);
+  }
+  await assert.rejects(client.table('t', { filter: { key: { id: undefined } } }).next(), /names no key/);
+});
+
+test('only a whole number that would lose digits becomes a string', async (t) => {
+  const node = scripted(t);
+  const { table } = await opened(node);
+  node.say(rowsFrame({}, { rows: [{ key: 'a', value: '[1541815603606036481,1000000000000000000,0.12345678901234567891,"1541815603606036481 ",7]' }] }));
+  assert.deepEqual(table.get('a').json, ['1541815603606036481', 1e18, 0.12345678901234568, '1541815603606036481 ', 7]);
+  assert.deepEqual(table.get('a').exactJson.slice(1, 3), ['1000000000000000000', '0.12345678901234567891']);
 });
 
 test('a feed with latest-per-key from earliest is a table, with all options of a subscription', async (t) => {
@@ -101,6 +227,20 @@ test('a feed with latest-per-key from earliest is a table, with all options of a
 });
 
 for (const [name, mount] of Object.entries(SINGLE_HOOKS)) {
+  test(`${name} passes a query to the node, and follows its operands`, async (t) => {
+    const node = scripted(t, QUERIES);
+    const query = (id) => ({ client: node.client, filter: { json: { id: { in: new Set([id]) } } }, orderBy: '-n', limit: 2, total: true });
+    const it = mount((hooks, options) => hooks.useTable('t', options), query(1n));
+    t.after(it.stop);
+    assert.equal((await node.opening(1)).limit, 2);
+    const first = it.result.until((rows) => rows[0]);
+    node.say(rowsFrame({ a: 1, b: 2 }, { reset: true, ranks: ['8', '7'], total: 5 }));
+    await until(() => unref(it.result.total) === 5);
+    assert.deepEqual([text(unref(it.result.rows)), (await first).key, it.result.save().rows.length], ['b=2,a=1', 'b', 2]);
+    it.set(query(2n ** 60n));
+    assert.deepEqual((await node.opening(2)).filter.json.id.in, ['1152921504606846976']);
+  });
+
   test(`${name} shows a table without its unreadable rows, and none of them for another client`, async (t) => {
     const [node, other] = [scripted(t), scripted(t)];
     const it = mount((hooks, options) => hooks.useTable('t', options), { client: node.client });

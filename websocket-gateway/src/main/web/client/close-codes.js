@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The close codes of the gateway's protocol.
 
+export const PROTOCOL_ERROR = 1002;
+
 /** The client continues at another node, so its members stay in presence lists. */
 export const MOVED = 4000;
 

@@ -8,7 +8,7 @@ import { Listeners } from './listeners.js';
 import { CHECK_MS, Liveness } from './liveness.js';
 import { Move } from './move.js';
 import { NodeWatch } from './node-watch.js';
-import { HEAD_START_MS, MIN_BACKOFF_MS, OPEN_MS, backoffMs } from './timing.js';
+import { HEAD_START_MS, MAX_BACKOFF_MS, MIN_BACKOFF_MS, OPEN_MS, backoffMs } from './timing.js';
 
 const IDLE_MS = 5_000;
 
@@ -24,6 +24,9 @@ const HOPEFUL_ATTEMPTS = 4;
  */
 const PATIENT_ROUNDS = 3;
 const ROUNDS_FOR_RECORDS = 8;
+
+/** After this many checks, the client takes the fallback although a trial WebSocket works. Something may block only real traffic. */
+const DOUBTS = 5;
 
 /**
  * @typedef {'idle' | 'connecting' | 'connected' | 'reconnecting' | 'failed' | 'closed'} State
@@ -60,6 +63,8 @@ export class Connection {
   #liveness = new Liveness();
   #socket = null;
   #attempt = 0;
+  /** The connections that have opened since a call last made progress. They extend the backoff as failed attempts do. */
+  #fruitless = 0;
   #helloSentAt = 0;
   /** The id of the connection's node, if other nodes can be asked about it. */
   #node;
@@ -74,6 +79,8 @@ export class Connection {
   #openTimeouts = [];
   /** The class of the fallback connection, while WebSockets are blocked. */
   #detour;
+  /** How many more fallback connections first check that WebSockets are blocked. */
+  #doubts = DOUBTS;
   /** True if the last open connection was a WebSocket. */
   #hadWebSocket = false;
   #timer;
@@ -170,7 +177,7 @@ export class Connection {
   /** @param {string} url */
   #open(url) {
     const { WebSocket } = this.#transports;
-    return this.#detour ? new this.#detour(url, WebSocket) : new WebSocket(url, 'tailrace.v1.json');
+    return this.#detour ? new this.#detour(url, WebSocket, this.#doubts-- > 0) : new WebSocket(url, 'tailrace.v1.json');
   }
 
   #use(socket, onClose = () => {}) {
@@ -219,7 +226,10 @@ export class Connection {
       this.#lastMove.then(() => this.#socket === socket && this.#beginMove(frame));
     } else if (frame.type === 'drain') {
       this.moveOn(frame.afterMs);
-    } else if (!this.#owner.onFrame(frame) && frame.type === 'err') {
+    } else if (this.#owner.onFrame(frame)) {
+      // Subscriptions open on each connection, also while no write gets through.
+      if (frame.seq !== undefined || !this.#owner.publisher().isBusy) this.#fruitless = 0;
+    } else if (frame.type === 'err') {
       this.#refusal = errorOf(frame);
       console.error(`tailrace: ${frame.text}`);
     }
@@ -238,7 +248,9 @@ export class Connection {
     // A full node refuses WebSockets too, so only a working fallback is worth a message.
     if (this.#detour && (this.#hadWebSocket || !this.limits)) console.info('tailrace: no WebSocket gets through here; the client continues by HTTP requests');
     this.#hadWebSocket = !this.#detour;
+    this.#doubts = this.#detour ? 0 : DOUBTS;
     this.#attempt = 0;
+    this.#fruitless++;
     this.#openTimeouts = [];
     this.#learn(frame, this.#addresses.current, performance.now() - this.#helloSentAt);
     this.#owner.onOpen(frame);
@@ -324,7 +336,7 @@ export class Connection {
     this.#forgetSocket();
     const search = (this.#socket = { close() {} }); // blocks other connection attempts meanwhile
     try {
-      const { status } = await fetch(new URL('../healthz', this.#addresses.current.replace(/^ws/, 'http')), { mode: 'no-cors', signal: AbortSignal.timeout(OPEN_MS) });
+      const { status } = await fetch(new URL('../healthz', this.#addresses.current.replace(/^ws/, 'http')), { mode: 'no-cors', credentials: 'include', signal: AbortSignal.timeout(OPEN_MS) });
       if (status >= 500) return this.#lost(search, undefined, trouble); // a proxy responds for a node that is down
       const { EventSocket } = await this.#transports.loadFallback().catch((failure) => {
         console.error(`tailrace: no WebSocket gets through, and fallback.js cannot be loaded; it belongs beside client.js: ${failure.message}`);
@@ -372,6 +384,7 @@ export class Connection {
 
   #lost(socket, delay, trouble) {
     if (this.#socket !== socket) return;
+    if (this.isOpen && performance.now() - this.#helloSentAt > MAX_BACKOFF_MS) this.#fruitless = 0;
     this.#forgetSocket();
     this.#owner.onLost();
     if (this.#socket || this.state === 'failed') return; // a listener of the application has dialled or logged out
@@ -383,7 +396,7 @@ export class Connection {
       console.error(`tailrace: no connection to ${this.#addresses.given.join(' or ')} yet${trouble ? `: ${trouble}` : ''}; is the address right?`);
     }
     // Spreads reconnects: a stopping server assigns each client a delay; otherwise it is random. All nodes are tried before a longer pause.
-    this.#timer = setTimeout(() => this.#hurry(), delay ?? backoffMs(round));
+    this.#timer = setTimeout(() => this.#hurry(), delay ?? backoffMs(Math.max(round, this.#fruitless - 1)));
   }
 
   #forgetSocket(failure) {

@@ -35,7 +35,7 @@ function rejectLoss(name, it) {
   return it;
 }
 
-function kindOf(it) {
+export function kindOf(it) {
   return Object.prototype.toString.call(it).slice(8, -1);
 }
 
@@ -44,11 +44,44 @@ function withoutJson(it, field) {
 }
 
 /** Texts and numbers of JSON. */
-const SCALARS = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+const SCALARS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
-/** As JSON.parse, but a whole number that JavaScript would round becomes a string, as the node decodes those of Avro and Protobuf. */
-export function exact(json) {
-  return JSON.parse(/\d{16}/.test(json) ? json.replace(SCALARS, (it) => (/^-?\d+$/.test(it) && !Number.isSafeInteger(Number(it)) ? `"${it}"` : it)) : json);
+/**
+ * As JSON.parse, but some numbers of 16 digits or more become strings. By default these are the whole numbers beyond 2^53, as the node decodes those of
+ * Avro and Protobuf.
+ */
+export function exact(json, needsString = isUnsafeInteger) {
+  const parsed = JSON.parse(json); // first, as the replacement could make invalid JSON valid
+  if (!/\d[\d.]{15}/.test(json)) return parsed;
+  const quoted = json.replace(SCALARS, (it) => (it.length > 15 && it[0] !== '"' && needsString(it) ? `"${it}"` : it));
+  return quoted.length === json.length ? parsed : JSON.parse(quoted);
+}
+
+function isUnsafeInteger(digits) {
+  return /^-?\d+$/.test(digits) && !Number.isSafeInteger(Number(digits));
+}
+
+/** A number that JavaScript prints with the same digits is not rounded. It may well have come from a page. */
+export function isRoundedInteger(digits) {
+  return isUnsafeInteger(digits) && losesDigits(digits);
+}
+
+export function isInexact(digits) {
+  return isUnsafeInteger(digits) || (!/e/i.test(digits) && losesDigits(digits));
+}
+
+function losesDigits(digits) {
+  const significant = (text) => text.replace(/e.*|\D/g, '').match(/[1-9](?:\d*[1-9])?/)?.[0];
+  return significant(digits) !== significant(String(Number(digits)));
+}
+
+/** Returns the payload of Kafka Connect's envelope, and any other value as it is. */
+export function withoutEnvelope(it) {
+  return (it?.schema === null || it?.schema?.type) && Object.keys(it).join() === 'schema,payload' ? it.payload : it;
+}
+
+export function isBytes(it) {
+  return it instanceof ArrayBuffer || ArrayBuffer.isView(it);
 }
 
 /** Marks the digits of a BigInt while they are a text. It is random, so that no text of a record has it. */

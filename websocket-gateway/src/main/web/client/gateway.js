@@ -2,7 +2,7 @@
 // The object that `connect` returns. It joins the parts of a client.
 
 import { Connection } from './connection.js';
-import { bytes } from './encoding.js';
+import { bytes, jsonToEncode } from './encoding.js';
 import { TailraceError, closed, unwritable } from './errors.js';
 import { GroupMember } from './group-member.js';
 import { HttpClient } from './http.js';
@@ -111,7 +111,7 @@ export class Tailrace {
 
   /** Resolves to the newest record of a key, or to null if there is none. */
   async get(topic, key) {
-    let encoded = bytes(key);
+    let encoded = jsonToEncode(key);
     if (encoded === null) throw unwritable("name the key: get(topic, 'mira')");
     if (typeof encoded === 'string' && encoded.length > MAX_TEXT_KEY_CHARS && /[^\w.-]/.test(encoded)) encoded = bytes(new TextEncoder().encode(encoded));
     const query = new URLSearchParams(typeof encoded === 'string' ? { key: encoded } : { keyBase64: encoded.base64 });
@@ -187,11 +187,15 @@ export class Tailrace {
 
   /** @returns {import('./reader.js').Link} */
   #link() {
-    const id = this.#nextId++;
+    let id = this.#nextId++;
     const connection = this.#connection;
     return {
-      id,
+      get id() {
+        return id;
+      },
+      renew: () => (id = this.#nextId++),
       connection,
+      login: this.#login,
       start: (reader) => {
         const refusal = this.#refusal();
         if (refusal) reader.fail(refusal);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Builds a table in the page, where the node cannot: it is of an older release, or the table exceeds its memory.
+// A subscription does not report a key that stops matching, so this serves only filters of keys.
 
-import { textOrBytes } from './encoding.js';
+import { parseOrUndefined, textOrBytes, withoutEnvelope } from './encoding.js';
 import { rowId, supersedes } from './row-key.js';
 
 /** Translates the frames of a subscription from "earliest" into "rows" frames. It lasts for one connection, as a resume could miss tombstones. */
@@ -10,13 +11,7 @@ export class LogTable {
   #versions = new Map();
   #behind = new Set();
   #offline = new Set();
-  #isInexact;
-
-  /** @param {{ json?: object, headers?: object } | undefined} filter */
-  constructor(filter) {
-    // The node sends nothing for a key that stops matching.
-    this.#isInexact = Boolean(filter?.json || filter?.headers);
-  }
+  #isInexact = false;
 
   translate(frame) {
     if (frame.type === 'subbed') this.#behind = new Set(Object.keys(frame.positions).map(Number));
@@ -29,8 +24,8 @@ export class LogTable {
     const changes = frame.type === 'data' ? this.#changes(frame) : [];
     return {
       reset: frame.type === 'subbed',
-      rows: changes.filter((it) => it.value !== null),
-      removed: changes.filter((it) => it.value === null).map((it) => it.key),
+      rows: changes.filter((it) => !isDeletion(it)),
+      removed: changes.filter(isDeletion).map((it) => it.key),
       state: this.#behind.size > 0 ? 'loading' : this.#isInexact || this.#offline.size > 0 ? 'partial' : 'live',
     };
   }
@@ -46,4 +41,9 @@ export class LogTable {
     }
     return [...changes.values()];
   }
+}
+
+/** Kafka Connect can write the JSON null in place of a tombstone. */
+function isDeletion({ value }) {
+  return value === null || value === 'null' || (typeof value === 'string' && /null\s*}\s*$/.test(value) && withoutEnvelope(parseOrUndefined(value)) === null);
 }

@@ -42,6 +42,11 @@ export class Login {
     this.replace(source);
   }
 
+  /** The user as the node and as the token name them, as far as that is known. Visitors without a name may be different people. */
+  get user() {
+    return { welcomed: this.#welcomed, claimed: this.#hasClaims && this.#claimed?.name ? JSON.stringify(this.#claimed) : undefined };
+  }
+
   get isRenewable() {
     return typeof this.source === 'function';
   }

@@ -2,6 +2,7 @@
 // Pages backwards from the first records of a subscription.
 
 import { TailraceError } from './errors.js';
+import { filterToSend } from './filter.js';
 import { Received } from './record.js';
 
 export class Pager {
@@ -44,7 +45,7 @@ export class Pager {
     // A response ends after a time limit, so it can have fewer records than there are.
     while (rest && !partial && records.length !== limit) {
       signal?.throwIfAborted();
-      const found = await this.#link.request(this.#topic, 'search', { filter, decode, rest, limit: limit - records.length });
+      const found = await this.#link.request(this.#topic, 'search', { filter: filterToSend(filter), decode, rest, limit: limit - records.length });
       records.push(...found.records.map((it) => new Received(it, it.partition)));
       partial = found.unread.length > 0;
       rest = found.rest;

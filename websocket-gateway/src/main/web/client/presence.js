@@ -115,6 +115,10 @@ export class Presence extends Reader {
     this.#more = 0;
   }
 
+  current(isRequired) {
+    return isRequired || this.members.length > 0 ? this.members : undefined;
+  }
+
   take() {
     if (!this.#isNew || this.isDone) return undefined;
     this.#isNew = false;

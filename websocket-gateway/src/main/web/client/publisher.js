@@ -126,6 +126,13 @@ export class Publisher {
       this.#receipts.clear();
     } else if (pub && frame.type === 'waits') {
       if (!pub.signal?.aborted) pub.onWait?.({ partition: frame.partition, text: frame.text });
+    } else if (pub?.isResent && frame.isOfProxy) {
+      // A node may have numbered this record, so the log would take the next one for its duplicate.
+      this.fail(new TailraceError('unknown', true, frame.text), (it) => it.sent > 0);
+      this.#session = newSessionId();
+      this.#producer = undefined;
+      this.#receipts.clear();
+      this.#connection.moveOn(0);
     } else if (pub && (frame.type === 'pubbed' || frame.type === 'err')) {
       this.#remove(frame.seq);
       this.progress++;
@@ -169,6 +176,7 @@ export class Publisher {
         return;
       } else {
         if (!pub.sent) this.bytesInFlight += pub.text.length;
+        pub.isResent = pub.sent > 0;
         pub.sent = bytes;
         this.progress++;
         this.#flying++;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The async iteration that subscriptions, tables, shares and presence have in common.
 
+import { Observers } from './observers.js';
+
 // Fallbacks for runtimes without `using`, which never look these symbols up.
 /** @type {typeof Symbol.dispose} */
 export const DISPOSE = /** @type {any} */ (Symbol.dispose ?? Symbol.for('Symbol.dispose'));
@@ -13,18 +15,24 @@ const ASYNC_DISPOSE = /** @type {any} */ (Symbol.asyncDispose ?? Symbol.for('Sym
  * @property {{ isOpen: boolean, roundTripMs: number, bufferedBytes: number }} connection
  * @property {(reader: Reader) => void} start
  * @property {(frameType: string) => void} stop
+ * @property {() => number} renew takes a new id
+ * @property {import('./login.js').Login} login
  * @property {(feature: string) => boolean} has
  * @property {(frame: object) => void} send drops the frame without a connection
  * @property {(frame: object) => Promise<void>} ask
  * @property {(topic: string, route: string, body: object) => Promise<any>} request
  */
 
-/** Starts at the first call of `next`. A subclass supplies the values, the opening `frame()`, and `on(frame)` for the node's frames. */
+/** Starts at the first call of `next` or `subscribe`. A subclass supplies the values, the opening `frame()`, and `on(frame)` for the node's frames. */
 export class Reader {
   isStarted = false;
   isDone = false;
   /** True if the reader was open when it came to this connection by a move. The application is not told that it opens again. */
   hasMoved = false;
+  /** Why the reader has failed. @type {Error | undefined} */
+  error;
+  observers = new Observers(() => this.onUnobserved());
+  #isPumping = false;
   #options;
   #link;
   #closingFrame;
@@ -41,15 +49,63 @@ export class Reader {
     this.#options = options;
     this.#link = link;
     this.#closingFrame = closingFrame;
+    // A polyfill may define the symbol after this module has loaded.
+    const { observable } = /** @type {any} */ (Symbol);
+    if (observable) this[observable] = this['@@observable'];
   }
 
   [Symbol.asyncIterator]() {
     return this;
   }
 
+  '@@observable'() {
+    return this;
+  }
+
+  /** Passes each value to a function or an observer, until the returned function is called. All of them get all values. */
+  subscribe(listener) {
+    const isFunction = typeof listener === 'function';
+    this.start();
+    const unsubscribe = this.observers.add(isFunction ? this.observerOf(listener) : listener, this.current(isFunction));
+    this.onObserved();
+    return unsubscribe;
+  }
+
+  /**
+   * Returns the value with which an observer begins, if there is one.
+   *
+   * @param {boolean} isRequired true for a function, as a store of Svelte has a value from the start
+   * @returns {any}
+   */
+  current(isRequired) {}
+
+  /** @returns {import('./observers.js').Observer} */
+  observerOf(listener) {
+    return { next: listener };
+  }
+
+  onObserved() {
+    if (!this.#isPumping) this.#pump();
+  }
+
+  onUnobserved() {
+    this.return();
+  }
+
+  async #pump() {
+    this.#isPumping = true;
+    try {
+      for await (const value of this) this.observers.next(value);
+    } catch (failure) {
+      this.error = failure;
+    }
+    this.#isPumping = false;
+    this.observers.end(this.error);
+  }
+
   /** @returns {Promise<IteratorResult<any>>} */
   next() {
-    if (!this.isStarted && !this.isDone) this.#start();
+    this.start();
     const value = this.take();
     if (value) return Promise.resolve({ value, done: false });
     if (this.#error) {
@@ -106,6 +162,7 @@ export class Reader {
   /** @param {Error} error */
   fail(error) {
     if (this.isDone) return;
+    this.error = error;
     if (this.isAwaited) this.#waiting.shift().reject(error);
     else this.#error = error;
     this.end();
@@ -119,7 +176,16 @@ export class Reader {
     for (const { resolve } of this.#waiting.splice(0)) resolve({ value: undefined, done: true });
   }
 
-  #start() {
+  /** Closes the reader at the node until the next `start`. That uses a new id, as frames for this one may be in flight. */
+  suspend() {
+    this.isStarted = false;
+    this.#options.signal?.removeEventListener('abort', this.#abort);
+    this.#link.stop(this.#closingFrame);
+    this.id = this.#link.renew();
+  }
+
+  start() {
+    if (this.isStarted || this.isDone) return;
     const { signal } = this.#options;
     if (signal?.aborted) return this.end();
     try {

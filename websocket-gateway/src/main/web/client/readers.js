@@ -162,7 +162,7 @@ export class Readers {
     this.#openings.set(reader, { isAnswered: false });
     reader.hasMoved = hasMoved;
     if (reader.needs && !this.#connection.features.includes(reader.needs)) {
-      this.#end(reader, new TailraceError('unsupported', true, `this node is of an older release, without ${reader.needs}; upgrade it`));
+      this.#end(reader, new TailraceError('unsupported', true, `this node is of an older release, without ${reader.needs}; upgrade it, and let proxies pass WebSockets or POST requests to /v1/socket`));
     } else {
       this.#connection.send(reader.frame());
     }

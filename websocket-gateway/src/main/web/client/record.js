@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A record as the application sees it.
 
-import { exact, textOrBytes } from './encoding.js';
+import { bytes, exact, isInexact, isRoundedInteger, textOrBytes, withoutEnvelope } from './encoding.js';
 import { TailraceError } from './errors.js';
 
 /** The header in which the broker names the end user who wrote a record. */
@@ -16,10 +16,10 @@ const MAY_BE_JSON = /^\s*(?:[[{"]|(?:-?\d[\d.eE+-]*|true|false|null)\s*$)/;
 /** A record has no private fields, and its data is in own properties. So it works in a Vue proxy, and survives spreading and postMessage. */
 export class Received {
   /**
-   * @param {{ offset: number, timestamp: number, key: any, value: any, headers?: [string, any][], decoded?: any }} record as a frame has it
+   * @param {{ offset: number, timestamp: number, key: any, value: any, headers?: [string, any][], decoded?: any, payload?: string, keyPayload?: string }} record as a frame has it
    * @param {number} partition
    */
-  constructor({ offset, timestamp, key, value, headers = [], decoded }, partition) {
+  constructor({ offset, timestamp, key, value, headers = [], decoded, payload, keyPayload }, partition) {
     this.offset = offset;
     this.timestamp = timestamp;
     this.key = textOrBytes(key);
@@ -31,7 +31,9 @@ export class Received {
     const sender = this.headers.findLast(([name]) => name === SENDER_HEADER)?.[1] ?? undefined;
     if (sender !== undefined) this.sender = sender;
     const json = parsePart(this, 'value');
-    if (json !== undefined) Object.defineProperty(this, 'json', { value: json, enumerable: true, configurable: true });
+    if (json !== undefined) defineOwn(this, 'json', json);
+    if (typeof payload === 'string') defineOwn(this, 'payload', exact(payload));
+    if (typeof keyPayload === 'string') defineOwn(this, 'keyPayload', exact(keyPayload));
   }
 
   /** Applies only to a value that is not JSON. It throws here and not in the constructor, so that such a value ends no subscription. */
@@ -45,6 +47,31 @@ export class Received {
     if (json === undefined) throw notJson(this, 'key');
     return json;
   }
+
+  get exactJson() {
+    return parsePart(this, 'value', isInexact) ?? this.json;
+  }
+
+  /** Applies unless the node has sent a payload. */
+  get payload() {
+    return withoutEnvelope(this.json);
+  }
+
+  get keyPayload() {
+    return withoutEnvelope(this.keyJson);
+  }
+}
+
+function defineOwn(record, name, value) {
+  Object.defineProperty(record, name, { value, enumerable: true, configurable: true });
+}
+
+/** Returns a record as a frame has it. @param {Received} record */
+export function asSent(record) {
+  const { partition, offset, timestamp, key, value, headers, decoded } = record;
+  const sent = { partition, offset, timestamp, key: bytes(key), value: bytes(value), headers: headers.map(([name, it]) => [name, bytes(it)]), decoded };
+  for (const name of ['payload', 'keyPayload']) if (Object.hasOwn(record, name)) sent[name] = JSON.stringify(record[name]);
+  return sent;
 }
 
 /**
@@ -52,13 +79,14 @@ export class Received {
  *
  * @param {Received} record
  * @param {'key' | 'value'} part
+ * @param {(digits: string) => boolean} [needsString]
  */
-function parsePart(record, part) {
+export function parsePart(record, part, needsString) {
   const decoded = record.decoded?.[part]?.json;
   const stored = record[part];
   try {
-    if (decoded !== undefined) return exact(decoded);
-    return stored === null || (typeof stored === 'string' && MAY_BE_JSON.test(stored)) ? JSON.parse(stored) : undefined;
+    if (decoded !== undefined) return exact(decoded, needsString);
+    return stored === null || (typeof stored === 'string' && MAY_BE_JSON.test(stored)) ? exact(stored, needsString ?? isRoundedInteger) : undefined;
   } catch {
     return undefined;
   }

@@ -3,6 +3,7 @@
 
 import { CreditWindow } from './credit.js';
 import { GapError } from './errors.js';
+import { filterToSend } from './filter.js';
 import { checkFrame } from './options.js';
 import { Pager } from './pager.js';
 import { Reader } from './reader.js';
@@ -29,6 +30,7 @@ export function subFrame(topic, options, link) {
 export class Subscription extends Reader {
   #topic;
   #options;
+  #filter;
   #link;
   #window;
   #pager;
@@ -91,7 +93,8 @@ export class Subscription extends Reader {
   }
 
   prepare() {
-    checkFrame('subscribe', this.#options, this.#options.presence?.data);
+    this.#filter = filterToSend(this.#options.filter);
+    checkFrame('subscribe', { ...this.#options, filter: this.#filter }, this.#options.presence?.data);
   }
 
   discard() {
@@ -133,7 +136,7 @@ export class Subscription extends Reader {
     }
     // The last records come in time order only as far as the first credit covers them.
     const credit = this.#window.open({ queued: amountOf(this.#queue), atMax: from === 'latest' || from.last !== undefined });
-    return { ...subFrame(this.#topic, this.#options, this.#link), from, credit, ...(compact && { compact }) };
+    return { ...subFrame(this.#topic, { ...this.#options, filter: this.#filter }, this.#link), from, credit, ...(compact && { compact }) };
   }
 
   on(frame) {

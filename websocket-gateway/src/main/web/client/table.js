@@ -2,12 +2,12 @@
 // The newest record of each key of a topic: a snapshot, and then its changes.
 
 import { CreditWindow } from './credit.js';
-import { bytes, textOrBytes } from './encoding.js';
+import { TailraceError } from './errors.js';
+import { filterToSend, testsContent } from './filter.js';
 import { LogTable } from './log-table.js';
 import { checkFrame } from './options.js';
 import { Reader } from './reader.js';
-import { Received } from './record.js';
-import { rowId } from './row-key.js';
+import { RowSet } from './row-set.js';
 import { subFrame } from './subscription.js';
 
 /** The least time between two results of the iteration, as each copies all rows. */
@@ -16,20 +16,35 @@ const YIELD_MS = 30;
 /** After a move, a table stays "live" for this long while the new node loads it. */
 const MOVED_TABLE_MS = 2_000;
 
+/** Rows that were saved in another format are ignored. */
+const SAVED_FORMAT = 1;
+
+const ANONYMOUS = 'User:ANONYMOUS';
+
 export class Table extends Reader {
   /** @type {'connecting' | 'live' | 'reconnecting' | 'failed' | 'closed'} */
   state = 'connecting';
   partial = false;
+  /** @type {number | undefined} */
+  total;
+  /** @type {{ code: string, text: string }[]} */
+  warnings = [];
   #topic;
   #options;
   #link;
   #window;
-  /** The row that changed last is at the end. @type {Map<string | null, Received>} */
-  #shown = new Map();
-  /** The snapshot that replaces those rows once it is complete. @type {Map<string | null, Received> | undefined} */
+  #shown;
+  /** The snapshot that replaces those rows once it is complete. @type {RowSet | undefined} */
   #snapshot;
-  /** The shown rows as an array, until they change. @type {Received[] | undefined} */
-  #rows;
+  /** The total of the newest rows, which may be those of the snapshot. */
+  #total;
+  /** The user for whom the node has sent the rows. @type {import('./login.js').Login['user'] | undefined} */
+  #user;
+  /** Throws if the user has changed while the table was suspended. */
+  #checkUser = () => {};
+  /** True from restoring saved rows until the node has named the user. */
+  #isUnconfirmed = false;
+  #hasRestored = false;
   /** @type {string | undefined} */
   #token;
   /** Set while the page builds the table itself. @type {LogTable | undefined} */
@@ -41,6 +56,13 @@ export class Table extends Reader {
   #isChanged = false;
   #pause;
   #moveTimer;
+  /** True if the table stays open without observers. */
+  #isPinned = false;
+  #hasNews = false;
+  #isNotifying = false;
+  /** The checks of the pending calls of `until`. @type {Set<() => void>} */
+  #conditions = new Set();
+  #warned = new Set();
 
   /** @param {import('./reader.js').Link} link */
   constructor(topic, options, link) {
@@ -49,25 +71,162 @@ export class Table extends Reader {
     this.#options = options;
     this.#link = link;
     this.#window = new CreditWindow(options.window, link);
+    this.#shown = new RowSet(options.limit);
   }
 
   get rows() {
-    return (this.#rows ??= [...this.#shown.values()]);
+    return this.#shown.list;
   }
 
   get size() {
     return this.#shown.size;
   }
 
-  /** Returns the row of a key, which has any form that `publish` takes. */
+  /** The feature without which the page could not show the right rows. */
+  get needs() {
+    const { filter, orderBy, limit, total } = this.#options;
+    if (orderBy !== undefined || limit !== undefined || total) return 'queries';
+    return testsContent(filter) ? 'table' : undefined;
+  }
+
+  /** Returns the row of a key, which has any form that `publish` takes, or is a decoded key. */
   get(key) {
-    const stored = textOrBytes(bytes(key));
-    // The node sends a key as text if it is UTF-8.
-    return this.#shown.get(rowId(stored instanceof Uint8Array ? textIfUtf8(stored) : stored));
+    return this.#shown.get(key);
+  }
+
+  /**
+   * Resolves to the first truthy result of a test, which runs whenever the table is live and has changed.
+   *
+   * @param {(rows: any[]) => unknown} test
+   * @param {{ signal?: AbortSignal }} options
+   */
+  async until(test, { signal } = {}) {
+    signal?.throwIfAborted();
+    this.#isPinned ||= !this.isStarted;
+    this.start();
+    let check;
+    try {
+      return await new Promise((resolve, reject) => {
+        check = () => {
+          try {
+            signal?.throwIfAborted();
+            if (this.isDone) throw this.error ?? new TailraceError('closed', false, 'the table is closed');
+            const result = this.state === 'live' && test(this.rows);
+            if (result) resolve(result);
+          } catch (failure) {
+            reject(failure);
+          }
+        };
+        this.#conditions.add(check);
+        signal?.addEventListener('abort', check);
+        check();
+      });
+    } finally {
+      this.#conditions.delete(check);
+      signal?.removeEventListener('abort', check);
+      this.onUnobserved();
+    }
+  }
+
+  /** Returns JSON data for the option `restore`; undefined while there are no rows to save. */
+  save() {
+    if (!this.#user || this.#snapshot) return undefined;
+    return { format: SAVED_FORMAT, query: this.#query(), user: this.#user, token: this.#token, total: this.total, ...this.#shown.asFrame() };
+  }
+
+  #query() {
+    const { filter, partitions, decode, orderBy, limit, total } = this.#options;
+    return JSON.stringify([this.#topic, filter, partitions, decode, orderBy, limit, total]);
   }
 
   prepare() {
+    const { restore, ...options } = this.#options;
+    this.#options = { ...options, filter: filterToSend(options.filter) };
     checkFrame('table', this.#options);
+    try {
+      this.#checkUser();
+      if (restore?.format === SAVED_FORMAT && restore.query === this.#query() && !this.#link.login.loggedOut) this.#restore(restore);
+    } catch {
+      this.discard(); // the rows are another user's, or the saved ones are damaged
+    }
+  }
+
+  /** The rows stay hidden until the token names their user, or else until the node has resumed them. */
+  #restore(saved) {
+    const { login } = this.#link;
+    const { welcomed, claimed } = (this.#user = saved.user);
+    const rows = (this.#snapshot = new RowSet(this.#options.limit));
+    rows.apply(saved);
+    this.#token = saved.token;
+    this.#total = saved.total;
+    this.#isUnconfirmed = this.#hasRestored = true;
+    const showIfOwn = () => {
+      const isOwn = claimed ? claimed === login.user.claimed : welcomed === ANONYMOUS && !login.source;
+      if (!isOwn || this.#snapshot !== rows || this.#isOpen || this.isDone) return;
+      this.#showSnapshot();
+      this.#setLoading();
+      this.deliver();
+    };
+    if (claimed && login.isRenewable && !login.lastToken) login.token().then(showIfOwn, () => {}); // the connection handles a failure
+    else showIfOwn();
+  }
+
+  next() {
+    this.#isPinned = true;
+    return super.next();
+  }
+
+  /** A function has no other way to learn of the last state. */
+  observerOf(listener) {
+    const error = (failure) => {
+      console.error(`tailrace: the table of ${this.#topic}: ${failure.message}`);
+      listener(this.rows);
+    };
+    return { next: listener, error, complete: () => listener(this.rows) };
+  }
+
+  current(isRequired) {
+    if (this.observers.size === 0) this.#hasNews = false;
+    return isRequired || (this.#isLoaded && !this.isDone) ? this.rows : undefined;
+  }
+
+  onObserved() {
+    if (this.isDone) this.#endObservers();
+  }
+
+  /** Frameworks subscribe again to the same object, so the table keeps its rows and its token. */
+  onUnobserved() {
+    if (this.#isPinned || this.isDone || !this.isStarted || this.observers.size + this.#conditions.size > 0) return;
+    this.#checkUser = this.#link.login.guard();
+    this.#isLoaded = false;
+    this.#endMove();
+    this.#setLoading();
+    this.suspend();
+  }
+
+  deliver() {
+    super.deliver();
+    for (const check of [...this.#conditions]) check();
+    if (this.#isNotifying || this.observers.size === 0) return;
+    this.#isNotifying = true;
+    queueMicrotask(() => this.#notify());
+  }
+
+  #notify() {
+    this.#isNotifying = this.#hasNews && this.#isLoaded && !this.isDone;
+    if (!this.#isNotifying) return;
+    this.#hasNews = false;
+    setTimeout(() => this.#notify(), YIELD_MS);
+    this.observers.next(this.rows);
+  }
+
+  /** Observers get the last change first, which after a logout removes the rows. */
+  #endObservers() {
+    queueMicrotask(() => {
+      if (this.#isLoaded && this.#hasNews) this.observers.next(this.rows);
+      this.#hasNews = false;
+      this.observers.end(this.error);
+    });
   }
 
   take() {
@@ -81,20 +240,27 @@ export class Table extends Reader {
   }
 
   discard() {
-    this.#token = undefined;
-    this.#show(new Map());
+    this.#token = this.#user = this.#snapshot = this.#total = this.total = undefined;
+    this.#isUnconfirmed = false;
+    this.#shown = new RowSet(this.#options.limit);
+    this.#onChange();
   }
 
   fail(error) {
-    if (!this.isDone) this.state = 'failed';
+    if (this.isDone) return;
+    if (error.code === 'not-authorized' && this.#hasRestored) this.discard();
+    this.state = 'failed';
     super.fail(error);
   }
 
   end() {
+    if (this.isDone) return;
     if (this.state !== 'failed') this.state = 'closed';
     clearTimeout(this.#pause);
     this.#endMove();
     super.end();
+    this.deliver();
+    this.#endObservers();
   }
 
   onLost() {
@@ -106,7 +272,7 @@ export class Table extends Reader {
 
   /** Returns true if the table opens again after this error. @param {{ code: string }} error */
   recoversFrom({ code }) {
-    if (code === 'limit' && !this.#log) this.#exceedsNode = true;
+    if (code === 'limit' && !this.#log && !this.needs) this.#exceedsNode = true;
     else if (code === 'not-authorized' && this.#isOpen) this.discard(); // the new token may still open some keys
     else return false;
     this.#setLoading();
@@ -115,19 +281,27 @@ export class Table extends Reader {
   }
 
   frame() {
+    if (this.#isUnconfirmed && (!this.#user.welcomed || this.#user.welcomed !== this.#link.login.user.welcomed)) {
+      this.discard();
+      this.deliver();
+    }
+    this.#isUnconfirmed = false;
     const frame = { ...subFrame(this.#topic, this.#options, this.#link), credit: this.#window.open() };
     this.#isOpen = false;
     this.#endMove();
     if (this.hasMoved) this.#moveTimer = setTimeout(() => this.#onSlowMove(), MOVED_TABLE_MS);
-    this.#log = this.#link.has('table') && !this.#exceedsNode ? undefined : new LogTable(this.#options.filter);
+    this.#log = this.#link.has('table') && !this.#exceedsNode ? undefined : new LogTable();
     if (this.#log) return { ...frame, from: 'earliest', mode: this.#options.everyMs ? 'sample' : 'latest-per-key' };
-    return { ...frame, type: 'table', token: this.#token };
+    const { orderBy, limit, total } = this.#options;
+    return { ...frame, type: 'table', token: this.#token, ...(this.#link.has('queries') && { orderBy, limit, total, tokenSuffix: true }) };
   }
 
   on(frame) {
     if (!this.#log && frame.type !== 'rows') return;
     const opens = !this.#isOpen;
     this.#isOpen = true;
+    this.#user = this.#link.login.user;
+    if (frame.warnings || (opens && this.warnings.length > 0)) this.#warn(frame.warnings ?? []);
     this.#apply(this.#log?.translate(frame) ?? frame);
     if (frame.type === 'rows') this.#window.use(frame.rows.length + frame.removed.length, frame.bytes);
     if (frame.type === 'data') this.#window.use(frame.records.length, frame.bytes);
@@ -135,33 +309,45 @@ export class Table extends Reader {
     if (opens) this.emit({ type: 'open' });
   }
 
-  #apply({ reset, rows, removed, state, token }) {
-    if (reset) this.#snapshot = new Map();
-    const target = this.#snapshot ?? this.#shown;
-    let isChanged = false;
-    for (const key of removed) isChanged = target.delete(rowId(textOrBytes(key))) || isChanged;
-    for (const row of rows) {
-      const id = rowId(textOrBytes(row.key));
-      const before = target.get(id);
-      if (before && before.partition === row.partition && before.offset === row.offset && before.timestamp === row.timestamp) continue;
-      target.delete(id);
-      target.set(id, new Received(row, row.partition));
-      isChanged = true;
+  #apply(frame) {
+    const { reset, state, token, tokenSuffix, total = this.#total } = frame;
+    if (reset) this.#snapshot = new RowSet(this.#options.limit);
+    const isChanged = (this.#snapshot ?? this.#shown).apply(frame);
+    this.#token = tokenSuffix === undefined ? token : this.#token + tokenSuffix;
+    this.#total = total;
+    if (!this.#snapshot && (isChanged || total !== this.total)) {
+      this.total = total;
+      this.#onChange();
     }
-    this.#token = token;
-    if (isChanged && !this.#snapshot) this.#show(target);
     if (state === 'loading') return void (this.#moveTimer ?? this.#setLoading());
     this.#endMove();
-    if (this.#snapshot) this.#show(new Map([...target].sort(([, a], [, b]) => a.timestamp - b.timestamp || a.partition - b.partition || a.offset - b.offset)));
+    if (this.#snapshot) this.#showSnapshot();
     this.#isLoaded = true;
     this.#setState('live', state === 'partial');
   }
 
-  /** @param {Map<string | null, Received>} rows */
-  #show(rows) {
-    this.#shown = rows;
-    this.#snapshot = this.#rows = undefined;
-    this.#isChanged = true;
+  #showSnapshot() {
+    this.#shown = this.#snapshot;
+    this.#shown.sortByTime();
+    this.#snapshot = undefined;
+    this.total = this.#total;
+    this.#isLoaded = true;
+    this.#onChange();
+  }
+
+  /** @param {Table['warnings']} warnings */
+  #warn(warnings) {
+    if (JSON.stringify(warnings) === JSON.stringify(this.warnings)) return;
+    this.warnings = warnings;
+    this.#onChange();
+    for (const { code, text } of warnings) {
+      if (!this.#warned.has(code)) console.warn(`tailrace: the table of ${this.#topic}: ${text}`);
+      this.#warned.add(code);
+    }
+  }
+
+  #onChange() {
+    this.#isChanged = this.#hasNews = true;
   }
 
   #onSlowMove() {
@@ -181,17 +367,8 @@ export class Table extends Reader {
 
   /** @param {Table['state']} state */
   #setState(state, partial = this.partial) {
-    this.#isChanged ||= state !== this.state || partial !== this.partial;
+    if (state !== this.state || partial !== this.partial) this.#onChange();
     this.state = state;
     this.partial = partial;
-  }
-}
-
-/** @param {Uint8Array} key */
-function textIfUtf8(key) {
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(key);
-  } catch {
-    return key;
   }
 }

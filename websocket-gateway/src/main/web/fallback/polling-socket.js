@@ -6,7 +6,8 @@ import { MOVED } from '../client/close-codes.js';
 /** The close code of a WebSocket whose connection broke. */
 export const BROKEN = 1006;
 
-const POLL_WAIT_MS = 20_000;
+/** Envoy ends a request after 15 s by default. */
+const POLL_WAIT_MS = 10_000;
 
 /** By HTTP/1.1, all tabs share six connections to a server. So a hidden page holds no request, and polls at this interval. */
 const HIDDEN_POLL_MS = 2_000;
@@ -16,27 +17,57 @@ const CLOSE_TIMEOUT_MS = 2_000;
 /** Keeps a request with several frames below 1 MB, the default limit of nginx. */
 const MAX_BATCH_CHARS = 256 << 10;
 
+/** The statuses with which proxies and firewalls reject a request for its size or content. */
+const REJECTIONS = [400, 403, 406, 413];
+
+/** The frames whose rejection fails only their own call. Without any other, the connection cannot continue. */
+const CALLS = ['pub', 'sub', 'table', 'share', 'watch'];
+
+/** A frame fails once its request has broken this many connections in a row. */
+const MAX_BREAKS = 5;
+
+/**
+ * The last request of frames that has broken a connection, by address. To a page of another origin, a firewall's rejection looks like a network error.
+ *
+ * @type {Map<string, { chars: number, isRepeated: boolean, frame: string | undefined, times: number }>}
+ */
+const brokenSends = new Map();
+
+/** @typedef {{ secret: string, credentials: RequestCredentials }} Opened */
 /** @typedef {{ onMessage(text: string): void, close(code?: number): void }} TransportOwner */
 
 /**
- * Opens a connection, and resolves to its secret. Resolves to undefined if the node or its proxy lacks the route.
+ * Opens a connection. Resolves to undefined if the node or its proxy lacks the route.
  *
  * @param {string} url
  * @param {AbortSignal} signal
- * @returns {Promise<string | undefined>}
+ * @returns {Promise<Opened | undefined>}
  */
 export async function openPolling(url, signal) {
-  const response = await post(url, { op: 'open' }, { signal });
+  /** A WebSocket sends cookies to other origins too. @type {RequestCredentials} */
+  let credentials = 'include';
+  const response = await post(url, { op: 'open' }, { signal, credentials }).catch((failure) => {
+    // The browser hides the response unless the node lists the page's origin.
+    if (!(failure instanceof TypeError) || [undefined, new URL(url).origin].includes(globalThis.location?.origin)) throw failure;
+    credentials = 'same-origin';
+    return post(url, { op: 'open' }, { signal, credentials });
+  });
   const text = await response.text();
   if (response.status >= 500 || response.status === 429) throw new Error(`status ${response.status}`);
-  return response.ok && text.startsWith('{') ? JSON.parse(text).connection : undefined;
+  const secret = response.ok && text.startsWith('{') ? JSON.parse(text).connection : undefined;
+  return secret && { secret, credentials };
+}
+
+/** Says goodbye. If that fails, the node closes the connection after a timeout. @param {Opened} opened */
+export function closePolling(url, { secret, credentials }, op = 'close') {
+  return post(url, { op }, { body: secret, credentials, keepalive: true, signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }).catch(() => {});
 }
 
 export class PollingSocket {
   /** The length of the frames that the node has yet to take. */
   bufferedAmount = 0;
   #url;
-  #secret;
+  #opened;
   #owner;
   #requests = new AbortController();
   #isClosed = false;
@@ -45,6 +76,8 @@ export class PollingSocket {
   #sends = 0;
   #lastSendAt = -Infinity;
   #maxBatchChars = MAX_BATCH_CHARS;
+  /** Half the length of the last rejected batch. */
+  #passingChars = Infinity;
   #isWelcomed = false;
   /** Ends the pause of a hidden page. */
   #wake = () => {};
@@ -53,12 +86,13 @@ export class PollingSocket {
 
   /**
    * @param {string} url
-   * @param {string} secret
+   * @param {Opened} opened
    * @param {TransportOwner} owner
    */
-  constructor(url, secret, owner) {
+  constructor(url, opened, owner) {
     this.#url = url;
-    this.#secret = secret;
+    this.#opened = opened;
+    if (brokenSends.get(url)?.isRepeated) this.#passingChars = brokenSends.get(url).chars / 2;
     this.#owner = owner;
     globalThis.addEventListener?.('visibilitychange', this.#onVisibilityChange);
     this.#poll().catch(() => owner.close());
@@ -83,7 +117,7 @@ export class PollingSocket {
     const abort = () => this.#requests.abort();
     // The node takes an aborted poll for a broken connection, so the goodbye goes first.
     const op = { 1000: 'close', [MOVED]: 'moved' }[code];
-    if (op) post(this.#url, { op }, { body: this.#secret, keepalive: true, signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }).then(abort, abort);
+    if (op) closePolling(this.#url, this.#opened, op).then(abort);
     else abort();
   }
 
@@ -129,17 +163,23 @@ export class PollingSocket {
     await null; // the frames of one turn go in one request
     while (this.#unsent.length > 0 && !this.#isClosed) {
       const batch = this.#nextBatch();
-      const response = await this.#post({ op: 'send', n: this.#sends }, batch);
       const chars = batch.reduce((sum, it) => sum + it.length, 0);
-      if (response.status !== 413) {
+      const response = await this.#post({ op: 'send', n: this.#sends }, batch).catch((failure) => {
+        if (!this.#isClosed) this.#onBroken(batch, chars);
+        throw failure;
+      });
+      const { status } = response;
+      if (!REJECTIONS.includes(status)) {
         if ((await jsonOf(response)).again) continue;
         this.#sends++;
+        if (this.#sends > 1 && batch.length === this.#unsent.length) brokenSends.delete(this.#url);
       } else if (batch.length > 1) {
-        this.#maxBatchChars = chars / 2;
+        this.#passingChars = chars / 2;
         continue;
       } else {
-        const { id, seq } = JSON.parse(batch[0]);
-        this.#receive({ type: 'err', id, seq, code: 'too-large', retriable: false, text: 'the request is too long for the server or its proxy: status 413' });
+        this.#passingChars = Infinity; // the cause may have been this frame alone
+        if (status === 413) this.#reject(batch[0], 'too-large', 'the request is too long for the server or its proxy: status 413');
+        else this.#reject(batch[0], 'rejected', `a proxy or firewall rejects this request of ${chars} characters: status ${status}`);
       }
       this.#unsent.splice(0, batch.length);
       this.bufferedAmount -= chars;
@@ -148,15 +188,34 @@ export class PollingSocket {
     }
   }
 
+  /** @param {string[]} batch */
+  #onBroken(batch, chars) {
+    const last = brokenSends.get(this.#url);
+    const frame = batch.length === 1 ? batch[0] : undefined;
+    const times = frame && frame === last?.frame ? last.times + 1 : 1;
+    brokenSends.set(this.#url, { chars, isRepeated: Boolean(last) && this.#sends > 0, frame, times });
+    if (times < MAX_BREAKS) return;
+    brokenSends.delete(this.#url);
+    this.#reject(frame, 'rejected', `this request of ${chars} characters has failed ${times} times while others passed; a proxy or firewall may reject it`);
+  }
+
+  /** Fails the call of a frame that does not reach the node. */
+  #reject(frame, code, text) {
+    const { type, id, seq } = JSON.parse(frame);
+    if (code !== 'too-large' && !CALLS.includes(type)) throw new Error(text);
+    this.#receive({ type: 'err', id, seq, code, retriable: false, text, isOfProxy: true });
+  }
+
   #nextBatch() {
     let chars = 0;
-    const end = this.#unsent.findIndex((it) => (chars += it.length + 1) > this.#maxBatchChars);
+    const end = this.#unsent.findIndex((it) => (chars += it.length + 1) > Math.min(this.#maxBatchChars, this.#passingChars));
     return this.#unsent.slice(0, end < 0 ? undefined : Math.max(1, end));
   }
 
   /** @param {string[]} frames */
   #post(query, frames = []) {
-    return post(this.#url, query, { body: [this.#secret, ...frames].join('\n'), signal: this.#requests.signal });
+    const { secret, credentials } = this.#opened;
+    return post(this.#url, query, { body: [secret, ...frames].join('\n'), credentials, signal: this.#requests.signal });
   }
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs one feed for all components that ask for the same, and starts it anew when the login changes.
 
+import { optionsKey } from './view.js';
+
 /**
  * @typedef {object} Sink Where a feed reports. It ignores all calls once `signal` is aborted.
  * @property {AbortSignal} signal
@@ -123,7 +125,7 @@ class SharedFeed {
 /** Returns JSON that does not depend on the order of fields, or undefined if there is none. The client then names the invalid option. */
 function canonical(key) {
   try {
-    return JSON.stringify(key, (name, it) => (it?.constructor === Object ? Object.fromEntries(Object.entries(it).sort(([a], [b]) => (a < b ? -1 : 1))) : it));
+    return optionsKey(key);
   } catch {
     return undefined;
   }

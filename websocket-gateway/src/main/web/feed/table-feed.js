@@ -15,8 +15,9 @@ export class TableFeed {
    * @param {import('./shared-feed.js').Sink} sink
    */
   constructor(client, topic, { limit, from, mode, group, keyPartitions, presence, ...options }, sink) {
-    checkLimit(limit);
-    this.#limit = limit;
+    // Without an order, the limit keeps the rows that changed last. Only the page knows those.
+    if (options.orderBy !== undefined || (limit === 0 && options.total)) options.limit = limit;
+    else checkLimit((this.#limit = limit));
     this.#sink = sink;
     const { signal } = sink;
     this.#table = client.table(topic, { ...options, signal, onEvent: (event) => this.#onEvent(event) });
@@ -29,6 +30,14 @@ export class TableFeed {
     });
   }
 
+  until(test, options) {
+    return this.#table.until(test, options);
+  }
+
+  save() {
+    return this.#table.save();
+  }
+
   async #read() {
     for (let isDone = false; !isDone; this.#show({ loading: false })) isDone = (await this.#table.next()).done;
   }
@@ -39,7 +48,7 @@ export class TableFeed {
   }
 
   #show(change) {
-    const { rows, state, partial } = this.#table;
-    this.#sink.update({ records: rows.length > this.#limit ? rows.slice(-this.#limit) : rows, state, partial, ...change });
+    const { rows, state, partial, total, warnings } = this.#table;
+    this.#sink.update({ records: rows.length > this.#limit ? rows.slice(-this.#limit) : rows, state, partial, total, warnings, ...change });
   }
 }

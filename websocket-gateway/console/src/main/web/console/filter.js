@@ -62,8 +62,9 @@ export function unsupported(written) {
 function operand(written) {
   if (/^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(written)) {
     const number = Number(written);
-    // Long ids are whole numbers that JavaScript would round.
-    return Number.isSafeInteger(number) || !/^-?\d+$/.test(written) || !JSON.rawJSON ? number : JSON.rawJSON(written);
+    // JavaScript would round long ids and decimals. The broker compares a string of digits exactly.
+    if ((written.includes('.') ? written.length <= 16 || String(number) === written : Number.isSafeInteger(number)) || /e/i.test(written)) return number;
+    return JSON.rawJSON && !written.includes('.') ? JSON.rawJSON(written) : written;
   }
   if (written === 'true' || written === 'false' || written === 'null') return JSON.parse(written);
   return written.replace(/"/g, '');
@@ -179,15 +180,20 @@ function fieldsFit(tests, text) {
 function holds(comparison, it, other) {
   if (comparison === 'prefix') return typeof it === 'string' && it.startsWith(other);
   const order = compare(it, other);
-  return { eq: order === 0, ne: order !== 0, lt: order < 0, le: order <= 0, gt: order > 0, ge: order >= 0 }[comparison];
+  const isEqual = isDigits(it) && isDigits(other) ? it === other : order === 0;
+  return { eq: isEqual, ne: !isEqual, lt: order < 0, le: order <= 0, gt: order > 0, ge: order >= 0 }[comparison];
+}
+
+function isDigits(it) {
+  return typeof it === 'string' && /^-?(0|[1-9]\d*)(\.\d+)?$/.test(it);
 }
 
 /** Below, above or equal to 0; NaN if the two cannot be compared. */
 function compare(one, other) {
-  const [a, b] = [one, other].map((it) => (typeof it === 'number' ? String(it) : it?.source ?? it?.rawJSON));
+  const [a, b] = [one, other].map((it) => (typeof it === 'number' || isDigits(it) ? String(it) : it?.source ?? it?.rawJSON));
   if (a !== undefined && b !== undefined) {
-    const whole = [a, b].every((it) => /^-?\d+$/.test(it));
-    const [x, y] = whole ? [BigInt(a), BigInt(b)] : [Number(a), Number(b)];
+    const scaled = (it) => BigInt(it.replace(/\.(\d+)$|$/, (all, fraction = '') => fraction.padEnd(a.length + b.length, '0')));
+    const [x, y] = [a, b].map(isDigits(a) && isDigits(b) ? scaled : Number);
     return x < y ? -1 : x > y ? 1 : 0;
   }
   if (one === other) return 0;
@@ -198,7 +204,7 @@ const TIME = new RegExp(String.raw`^(?:(?<year>\d{4}|\+\d{5,9}|-(?!0+-)\d{4,9})-
   + String.raw`(?<hour>[01]\d|2[0-3]):(?<minute>[0-5]\d)(?::(?<second>[0-5]\d)(?:\.(?<fraction>\d{1,9}))?)?(?<offset>Z|[-+]\d\d:\d\d)?$`);
 const SECONDS_IN_400_YEARS = 146_097n * 86_400n;
 
-/** Compares ISO 8601 texts as the broker's TimeOrder does. Returns undefined unless both are timestamps, or both times of day. */
+/** Compares ISO 8601 texts as the broker's IsoTime does. Returns undefined unless both are timestamps, or both times of day. */
 function compareTimes(one, other) {
   const [a, b] = [one, other].map((it) => TIME.exec(it)?.groups);
   if (!a || !b || !a.year !== !b.year) return undefined;

@@ -75,7 +75,7 @@ function details(record, { topic, shown, again }) {
   const fullAs = (as) => full(partOf(record, 'value', as), as, shown.schema);
   const value = h('div', null, fullAs(shown.value));
   const formats = h('select', { 'aria-label': 'Show the value as', onchange: () => put(value, fullAs(formats.value)) },
-    FORMATS.map(([id, title]) => h('option', { value: id, selected: id === shown.value }, id !== 'auto' ? title : record.decoded?.value?.json ? 'by its schema' : 'detect')));
+    FORMATS.map(([id, title]) => h('option', { value: id, selected: id === shown.value }, id !== 'auto' ? title : record.decoded?.value?.json ? (record.decoded.value.format ? 'by its schema' : 'by the topic’s number format') : 'detect')));
   const text = () => {
     const { text: it } = read(partOf(record, 'value', formats.value), formats.value, shown.schema);
     return it === null ? hex(bytesOf(record.value)) : isJson(it) ? pretty(it) : it;
@@ -103,6 +103,7 @@ function details(record, { topic, shown, again }) {
 function schemaLine(topic, record, part, title) {
   if (!record.decoded?.[part]) return null;
   const { id, format, error } = record.decoded[part];
+  if (!format && !error) return null; // a number has no schema
   return [h('dt', null, title), h('dd', null,
     format && h('a', { href: `#/schemas/ids/${id}?subject=${name(`${topic}-${part}`)}` }, `${SCHEMA_TYPES[format]}, id ${id}`),
     error && h('p', { class: 'problem' }, `Not decoded: ${error}`))];

@@ -187,7 +187,7 @@ public final class TopicConfigs {
     }
 
     private static ConfigSchema schema() {
-        ConfigDef keys = ValueFormat.addTo(SchemaSettings.addTo(TopicSettings.definition()));
+        ConfigDef keys = NumberFormat.addTo(ValueFormat.addTo(SchemaSettings.addTo(TopicSettings.definition())));
         return addStreamKeys(addReplicaKeys(ConfigSchema.builder(keys)))
                 .define(
                         ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG,

@@ -3,6 +3,7 @@ package io.tailrace.cluster.controller;
 
 import static org.apache.kafka.common.config.TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG;
 
+import io.tailrace.cluster.config.NumberFormat;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
@@ -31,6 +32,13 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         Optional<String> loss = SystemTopics.configDefect(target.name(), overrides, image);
         if (loss.isPresent()) {
             return Outcome.refused(Errors.POLICY_VIOLATION, loss.get());
+        }
+        for (String key : List.of(NumberFormat.OF_KEYS.name(), NumberFormat.OF_VALUES.name())) {
+            if (overrides.containsKey(key)
+                    && !image.configs(target).containsKey(key)
+                    && !ReleaseLevel.isReachedByAll(ReleaseLevel.V0_7, image)) {
+                return Outcome.refused(Errors.INVALID_CONFIG, key + " needs release 0.7.0 on all nodes.");
+            }
         }
         Outcome racks = checkLeaderRacks(target, overrides, image);
         if (!racks.isOk()) {

@@ -27,6 +27,9 @@ public interface SchemaLookup {
     /** Returns the newest version that is not deleted. */
     Optional<SubjectVersion> latest(String subject);
 
+    /** Returns all versions, also soft-deleted ones, the oldest first. */
+    List<SubjectVersion> versions(String subject);
+
     /** Whether a version of the subject has this id and is not deleted. */
     boolean belongsTo(String subject, int id);
 

@@ -22,11 +22,12 @@ final class ClientChannelsIT {
     @Test
     void historyTokensAndPresenceWorkOnARealNode(@TempDir Path dir) throws Exception {
         Path checks = NodeTools.file("jose").getParent().getParent();
-        try (BrokerFixture node = BrokerFixture.start(dir, "http.authentication", "basic");
+        try (BrokerFixture node = BrokerFixture.start(
+                        dir, "http.authentication", "basic", "http.allowed.origins", "https://app.example");
                 Admin admin = node.admin()) {
             addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
 
-            for (String tests : List.of("on-a-node.js", "views-on-a-node.js")) {
+            for (String tests : List.of("values-on-a-node.js", "on-a-node.js", "views-on-a-node.js")) {
                 assertThat(NodeTools.run(checks, "node", "--test-reporter=tap", tests, node.web()))
                         .contains("# fail 0")
                         .doesNotContain("# pass 0");

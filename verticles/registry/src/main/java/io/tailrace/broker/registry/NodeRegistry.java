@@ -164,7 +164,8 @@ public final class NodeRegistry implements SchemaRegistry {
         return hasLive(subject, schema -> schema.guids().contains(guid));
     }
 
-    private List<SubjectVersion> versions(String subject) {
+    @Override
+    public List<SubjectVersion> versions(String subject) {
         RegistryState state = state();
         return state.versions(state.resolve(subject));
     }

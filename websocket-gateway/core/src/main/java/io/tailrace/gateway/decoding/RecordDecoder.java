@@ -3,18 +3,23 @@ package io.tailrace.gateway.decoding;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.cluster.config.NumberFormat;
+import io.tailrace.gateway.value.FieldTypes;
 import io.tailrace.schemas.InvalidDataException;
 import io.tailrace.schemas.ParsedSchema;
 import io.tailrace.schemas.SchemaFrame;
+import io.tailrace.schemas.SchemaType;
 import io.tailrace.schemas.registry.RegistryException;
 import io.tailrace.schemas.registry.SchemaLookup;
 import io.tailrace.schemas.registry.StoredSchema;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.WeakHashMap;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +45,11 @@ public final class RecordDecoder {
      * @param isAllowed whether the client may use it
      * @param parsed the schema, or null if {@code problem} prevents its use
      */
-    private record Resolved(boolean isOwn, boolean isAllowed, @Nullable ParsedSchema parsed, String problem) {}
+    private record Resolved(
+            boolean isOwn, boolean isAllowed, @Nullable ParsedSchema parsed, String problem, FieldTypes types) {}
+
+    /** An entry is smaller than the text of its schema, and leaves with it. */
+    private static final Map<StoredSchema, FieldTypes> AVRO_TYPES = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final TopicSchemas schemas;
     private final SchemaLookup registry;
@@ -83,17 +92,26 @@ public final class RecordDecoder {
         return null;
     }
 
-    /**
-     * Decodes the record's key and value. Returns null if neither has a schema id, or if the cluster does not use the
-     * registry.
-     */
+    /** Decodes the record's key and value. Returns null if neither has a number format, or the id of a schema. */
     public @Nullable Decoded decode(Record record) {
-        if (!isUsed) {
+        Decoded.Part key = number(schemas.numberFormat(true), record.key());
+        Decoded.Part value = number(schemas.numberFormat(false), record.value());
+        if (key == null && isUsed) {
+            key = decode(keySubject, header(record, SchemaFrame.KEY_HEADER), record.key());
+        }
+        if (value == null && isUsed) {
+            value = decode(valueSubject, header(record, SchemaFrame.VALUE_HEADER), record.value());
+        }
+        return key == null && value == null ? null : new Decoded(key, value, null, null);
+    }
+
+    private static Decoded.@Nullable Part number(NumberFormat format, @Nullable ByteBuffer bytes) {
+        Number number = bytes == null ? null : format.read(bytes);
+        if (number == null) {
             return null;
         }
-        Decoded.Part key = decode(keySubject, header(record, SchemaFrame.KEY_HEADER), record.key());
-        Decoded.Part value = decode(valueSubject, header(record, SchemaFrame.VALUE_HEADER), record.value());
-        return key == null && value == null ? null : new Decoded(key, value);
+        String json = Double.isFinite(number.doubleValue()) ? number.toString() : "\"" + number + "\"";
+        return new Decoded.Part(-1, null, ByteBuffer.wrap(json.getBytes(UTF_8)), null);
     }
 
     private Decoded.@Nullable Part decode(String subject, @Nullable ByteBuffer header, @Nullable ByteBuffer bytes) {
@@ -130,12 +148,24 @@ public final class RecordDecoder {
         boolean isOwn = subjects.stream().anyMatch(schemas::owns);
         if (subjects.stream().noneMatch(schemas::allows)) {
             return new Resolved(
-                    false, false, null, "schema " + schema.id() + " is in no subject that this client may use here");
+                    false,
+                    false,
+                    null,
+                    "schema " + schema.id() + " is in no subject that this client may use here",
+                    FieldTypes.NONE);
         }
         try {
-            return new Resolved(isOwn, true, registry.parseNow(schema), "");
+            FieldTypes types = schema.type() == SchemaType.AVRO
+                    ? AVRO_TYPES.computeIfAbsent(schema, it -> FieldTypes.ofAvro(it.text()))
+                    : FieldTypes.NONE;
+            return new Resolved(isOwn, true, registry.parseNow(schema), "", types);
         } catch (RegistryException unusable) {
-            return new Resolved(isOwn, true, null, "schema " + schema.id() + " is unusable: " + unusable.getMessage());
+            return new Resolved(
+                    isOwn,
+                    true,
+                    null,
+                    "schema " + schema.id() + " is unusable: " + unusable.getMessage(),
+                    FieldTypes.NONE);
         }
     }
 
@@ -146,7 +176,8 @@ public final class RecordDecoder {
         }
         try {
             String json = toJson(known.parsed, header, bytes);
-            return new Decoded.Part(schema.id(), schema.type(), ByteBuffer.wrap(json.getBytes(UTF_8)), null);
+            return new Decoded.Part(
+                    schema.id(), schema.type(), ByteBuffer.wrap(json.getBytes(UTF_8)), null, known.types);
         } catch (InvalidDataException misfit) {
             return new Decoded.Part(
                     schema.id(),

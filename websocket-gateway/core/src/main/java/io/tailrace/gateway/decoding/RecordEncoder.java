@@ -141,7 +141,7 @@ public final class RecordEncoder {
      * Encodes JSON with the schema. If that fails and the text does not look like JSON, as is usual for keys, it is
      * encoded as a string instead.
      */
-    private static byte[] payload(ParsedSchema schema, String json, List<Integer> index) {
+    static byte[] payload(ParsedSchema schema, String json, List<Integer> index) {
         try {
             return schema.fromJson(json, index);
         } catch (InvalidDataException misfit) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.decoding;
 
+import io.tailrace.cluster.config.NumberFormat;
 import io.tailrace.cluster.config.SchemaSettings;
 import io.tailrace.cluster.config.SchemaSettings.Strategy;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -25,6 +26,8 @@ public final class TopicSchemas {
     private final String topic;
     private final boolean byRecordName;
     private final Predicate<String> seesTopic;
+    private final NumberFormat keyFormat;
+    private final NumberFormat valueFormat;
 
     private TopicSchemas(RegistryLag lag, TopicImage topic, Predicate<String> seesTopic) {
         this.lag = lag;
@@ -32,6 +35,8 @@ public final class TopicSchemas {
         this.byRecordName = SchemaSettings.KEY.strategy(topic.configs()) == Strategy.RECORD_NAME
                 || SchemaSettings.VALUE.strategy(topic.configs()) == Strategy.RECORD_NAME;
         this.seesTopic = seesTopic;
+        this.keyFormat = NumberFormat.OF_KEYS.of(topic.configs());
+        this.valueFormat = NumberFormat.OF_VALUES.of(topic.configs());
     }
 
     /** Returns the schemas that a client may use in a single request, according to its own permissions. */
@@ -63,6 +68,14 @@ public final class TopicSchemas {
         return new TopicSchemas(lag, topic, NONE);
     }
 
+    public NumberFormat numberFormat(boolean ofKeys) {
+        return ofKeys ? keyFormat : valueFormat;
+    }
+
+    public boolean hasNumbers() {
+        return keyFormat != NumberFormat.NONE || valueFormat != NumberFormat.NONE;
+    }
+
     RegistryLag lag() {
         return lag;
     }
@@ -91,6 +104,8 @@ public final class TopicSchemas {
         return other instanceof TopicSchemas it
                 && topic.equals(it.topic)
                 && byRecordName == it.byRecordName
+                && keyFormat == it.keyFormat
+                && valueFormat == it.valueFormat
                 && seesTopic.equals(it.seesTopic);
     }
 

@@ -5,19 +5,28 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.value.Value;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.View;
+import io.vertx.core.json.Json;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.Record;
 
-/** Decides which selected records are sent with their values and headers. The others have only key, offset and timestamp. */
-public record ValueFilter(Mode mode, List<Filter.HeaderTest> headers, List<Field> fields) {
+/**
+ * Decides which selected records are sent with their values and headers. The others have only key, offset and timestamp.
+ *
+ * @param fields the tests of a 0.6.0 gateway
+ * @param tests the tests of later gateways. A 0.6.0 leader compares differently, so it must not see them; it then sends
+ *     more values, which the receiver tests
+ */
+public record ValueFilter(Mode mode, List<Filter.HeaderTest> headers, List<Field> fields, List<Test> tests) {
 
-    public static final ValueFilter ALL = new ValueFilter(Mode.UNDECODED, List.of(), List.of());
-    public static final ValueFilter NONE = new ValueFilter(Mode.OMIT_ALL, List.of(), List.of());
+    public static final ValueFilter ALL = new ValueFilter(Mode.UNDECODED, List.of(), List.of(), List.of());
+    public static final ValueFilter NONE = new ValueFilter(Mode.OMIT_ALL, List.of(), List.of(), List.of());
 
     /** Says with which schemas values are decoded for the tests. */
     public enum Mode {
@@ -38,22 +47,25 @@ public record ValueFilter(Mode mode, List<Filter.HeaderTest> headers, List<Field
         BIG_DECIMAL
     }
 
-    /** A {@link Filter.FieldTest} with the types that messages can have. */
-    public record Field(List<String> path, Filter.Comparison comparison, Type type, String operand) {
-        static Field of(Filter.FieldTest test) {
-            Type type =
-                    switch (test.operand()) {
-                        case null -> Type.NULL;
-                        case Boolean it -> Type.BOOLEAN;
-                        case Double it -> Type.DOUBLE;
-                        case BigInteger it -> Type.BIG_INTEGER;
-                        case BigDecimal it -> Type.BIG_DECIMAL;
-                        case Number it -> Type.LONG;
-                        default -> Type.STRING;
-                    };
-            return new Field(test.path(), test.comparison(), type, String.valueOf(test.operand()));
+    /** A {@link Filter.FieldTest} with each operand as JSON. */
+    public record Test(io.tailrace.gateway.value.Field field, Filter.Comparison comparison, List<String> operands) {
+        static Test of(Filter.FieldTest test) {
+            return new Test(
+                    test.field(),
+                    test.comparison(),
+                    test.operands().stream().map(Value::toString).toList());
         }
 
+        Filter.FieldTest decode() {
+            return new Filter.FieldTest(
+                    field,
+                    comparison,
+                    operands.stream().map(it -> Value.of(Json.decodeValue(it))).toList());
+        }
+    }
+
+    /** A {@link Filter.FieldTest} as 0.6.0 sends it. */
+    public record Field(List<String> path, Filter.Comparison comparison, Type type, String operand) {
         Filter.FieldTest decode() {
             Object value =
                     switch (type) {
@@ -75,15 +87,20 @@ public record ValueFilter(Mode mode, List<Filter.HeaderTest> headers, List<Field
         return new ValueFilter(
                 schemas == null ? Mode.UNDECODED : schemas.allowsAll() ? Mode.ALL_SCHEMAS : Mode.TOPIC_SCHEMAS,
                 view.filter().headers(),
-                view.filter().fields().stream().map(Field::of).toList());
+                List.of(),
+                view.filter().fields().stream().map(Test::of).toList());
     }
 
-    Predicate<Record> compile(RegistryLag registry, TopicImage topic) {
+    public Predicate<Record> compile(RegistryLag registry, TopicImage topic) {
         if (mode == Mode.OMIT_ALL) {
             return record -> false;
         }
         Filter filter = new Filter(
-                null, null, headers, fields.stream().map(Field::decode).toList());
+                null,
+                null,
+                headers,
+                Stream.concat(fields.stream().map(Field::decode), tests.stream().map(Test::decode))
+                        .toList());
         View view = new View(Encoding.JSON_FRAME, filter)
                 .decodedBy(
                         mode == Mode.UNDECODED ? null : TopicSchemas.shared(registry, topic, mode == Mode.ALL_SCHEMAS));

@@ -74,7 +74,7 @@ public final class SearchScan {
     public SearchScan(
             Filter filter, @Nullable String text, int preview, boolean binary, @Nullable TopicSchemas schemas) {
         this.view = new View(Encoding.EVENTS, filter).decodedBy(schemas);
-        this.undecoded = binary ? new View(Encoding.EVENTS, filter.withoutFields()) : null;
+        this.undecoded = binary ? new View(Encoding.EVENTS, filter.withoutFields()).decodedBy(schemas) : null;
         this.text = TextTest.of(text);
         this.preview = preview;
         this.chunks = false;
@@ -121,7 +121,10 @@ public final class SearchScan {
 
     private boolean isInDecoded(TextTest test, Record record) {
         Decoded decoded = view.decoded(record);
-        return decoded != null && (test.isIn(view.valueToTest(record)) || test.isIn(decoded.keyJson()));
+        return decoded != null
+                && (test.isIn(view.valueToTest(record))
+                        || test.isIn(decoded.keyJson())
+                        || test.isIn(decoded.payload()));
     }
 
     /**

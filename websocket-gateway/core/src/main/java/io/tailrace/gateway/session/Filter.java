@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
+import io.tailrace.gateway.value.Field;
+import io.tailrace.gateway.value.Value;
 import io.tailrace.log.keys.KeyQuery;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +29,9 @@ public record Filter(
     public static final Filter ALL = new Filter(null, null, List.of(), List.of());
 
     private static final long TEST_BYTES = 100;
-    private static final long PATH_STEP_BYTES = 48;
+
+    /** The entries of an operand in an index of filters. */
+    private static final long INDEXED_BYTES = 200;
 
     public Filter {
         headers = List.copyOf(headers);
@@ -49,15 +55,69 @@ public record Filter(
     public record HeaderTest(String name, ByteBuffer value, boolean isPrefix) {}
 
     /**
-     * Tests a field of a JSON value.
+     * Tests a field of the decoded key or value. A missing field fails every test.
      *
-     * @param path names and indexes, outermost first; "*" matches any
-     * @param operand a string, number, boolean or null
+     * @param operands exactly one, except that {@code EQ} holds for any of a list
      */
-    public record FieldTest(List<String> path, Comparison comparison, @Nullable Object operand) {
+    public record FieldTest(Field field, Comparison comparison, List<Value> operands) {
 
         public FieldTest {
-            path = List.copyOf(path);
+            operands = List.copyOf(operands);
+        }
+
+        /** Tests a field of the value against a string, number, boolean or null. */
+        public FieldTest(List<String> path, Comparison comparison, @Nullable Object operand) {
+            this(new Field(false, path), comparison, List.of(Value.of(operand)));
+        }
+
+        public boolean holdsFor(Value value) {
+            for (Value operand : operands) {
+                boolean holds =
+                        switch (comparison) {
+                            case EQ -> value.matches(operand);
+                            case NE -> !value.matches(operand);
+                            case LT -> value.compareWith(operand) == -1;
+                            case LE -> isAtMost(value.compareWith(operand));
+                            case GT -> value.compareWith(operand) > 0;
+                            case GE -> value.compareWith(operand) >= 0;
+                            case PREFIX -> value.startsWith(operand);
+                        };
+                if (holds) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        private static boolean isAtMost(int order) {
+            return order <= 0 && order != Value.UNORDERED;
+        }
+
+        /** Returns false if the test fails for every value of this one's type. */
+        public boolean appliesTo(Value value) {
+            return switch (comparison) {
+                case EQ, NE -> true;
+                case LT, LE, GT, GE -> value.compareWith(operands.getFirst()) != Value.UNORDERED;
+                case PREFIX -> value.asString() != null;
+            };
+        }
+
+        public boolean isEquality() {
+            return comparison == Comparison.EQ;
+        }
+
+        /** Returns the keys of all operands; see {@link Value#addHashKeys}. */
+        public Set<Object> hashKeys() {
+            Set<Object> keys = new HashSet<>();
+            operands.forEach(operand -> operand.addHashKeys(keys));
+            return keys;
+        }
+
+        /** Returns a text that differs for different tests, and is the same in every process. */
+        @Override
+        public String toString() {
+            return field + " " + comparison.name().toLowerCase(Locale.ROOT) + " "
+                    + (operands.size() == 1 ? operands.getFirst() : operands);
         }
     }
 
@@ -83,9 +143,9 @@ public record Filter(
             bytes += TEST_BYTES + 2L * test.name.length() + test.value.remaining();
         }
         for (FieldTest test : fields) {
-            bytes += TEST_BYTES + (test.operand instanceof String text ? 2L * text.length() : 0);
-            for (String step : test.path) {
-                bytes += PATH_STEP_BYTES + step.length();
+            bytes += TEST_BYTES + test.field.heapBytes();
+            for (Value operand : test.operands) {
+                bytes += operand.heapBytes() + (test.isEquality() ? INDEXED_BYTES : 0);
             }
         }
         return bytes;
@@ -131,7 +191,12 @@ public record Filter(
 
     /** Returns a copy of this filter without the tests of fields in the record's value. */
     public Filter withoutFields() {
-        return new Filter(key, keyPrefix, headers, List.of(), keys);
+        return new Filter(
+                key,
+                keyPrefix,
+                headers,
+                fields.stream().filter(it -> it.field.isOfKey()).toList(),
+                keys);
     }
 
     /**

@@ -38,8 +38,8 @@ public sealed interface ServerFrame {
             List<String> features)
             implements ServerFrame {
 
-        public static final List<String> FEATURES =
-                List.of("compact", "keyPartitions", "keys", "last", "presence", "schemas", "signals", "table", "value");
+        public static final List<String> FEATURES = List.of(
+                "compact", "in", "keyPartitions", "keys", "last", "presence", "schemas", "signals", "table", "value");
 
         /** Creates a welcome frame that announces all features of this version. */
         public Welcome(

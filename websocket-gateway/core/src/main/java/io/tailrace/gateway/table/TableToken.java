@@ -3,6 +3,7 @@ package io.tailrace.gateway.table;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.Partitions;
@@ -98,9 +99,12 @@ record TableToken(long fingerprint, Map<Integer, Position> positions) {
             parts.add(hex(scope.keys())).add(hex(scope.beginnings()));
         }
         filter.headers().forEach(it -> parts.add(JsonArray.of(it.name(), hex(it.value()), it.isPrefix())));
-        filter.fields().forEach(it -> parts.add(new JsonArray(it.path()))
-                .add(it.comparison().name())
-                .add(it.operand()));
+        filter.fields().forEach(it -> parts.add(it.toString()));
+        TopicSchemas schemas = view.schemas();
+        if (schemas != null && schemas.hasNumbers()) {
+            parts.add(schemas.numberFormat(true).name())
+                    .add(schemas.numberFormat(false).name());
+        }
         return hash(parts.encode());
     }
 

@@ -17,7 +17,7 @@ final class BinaryRecord {
     private BinaryRecord() {}
 
     static void write(FrameBytes out, Record record, @Nullable Decoded decoded) {
-        byte[] json = decoded == null
+        byte[] json = decoded == null || !decoded.hasParts()
                 ? null
                 : DecodedField.write(new FrameBytes(256), decoded, Integer.MAX_VALUE)
                         .take()

@@ -69,7 +69,7 @@ public final class ChunkWriter {
 
     /** Like {@link #add}, but copies the bytes that another writer of the same encoding has just produced for this record. */
     void copy(ChunkWriter other, Record record, long size) {
-        if (record instanceof FramedRecord && !Objects.equals(schemas, other.schemas)) {
+        if (!Objects.equals(schemas, other.schemas)) {
             add(record, size);
             return;
         }

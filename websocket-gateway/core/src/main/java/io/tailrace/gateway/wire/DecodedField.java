@@ -10,6 +10,22 @@ final class DecodedField {
     private DecodedField() {}
 
     /**
+     * Appends {@code decoded} and the payloads to a record's fields. The payloads are apart, because clients of 0.6.0
+     * would take anything in {@code decoded} for the record's JSON. One that exceeds the preview is left out.
+     */
+    static void append(FrameBytes out, Decoded decoded, int preview) {
+        if (decoded.hasParts()) {
+            write(out.raw(",\"decoded\":"), decoded, preview);
+        }
+        if (decoded.keyPayload() != null && decoded.keyPayload().remaining() <= preview) {
+            out.raw(",\"keyPayload\":").value(decoded.keyPayload().duplicate());
+        }
+        if (decoded.payload() != null && decoded.payload().remaining() <= preview) {
+            out.raw(",\"payload\":").value(decoded.payload().duplicate());
+        }
+    }
+
+    /**
      * Writes the decoded key and value as a JSON object.
      *
      * @param preview longer JSON is cut to this many bytes, and the field {@code truncated} then has its full size

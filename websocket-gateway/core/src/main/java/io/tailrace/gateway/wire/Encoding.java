@@ -190,7 +190,7 @@ public enum Encoding {
         }
         out.raw(headers.length == 0 ? "" : "]");
         if (decoded != null) {
-            DecodedField.write(out.raw(",\"decoded\":"), decoded, preview);
+            DecodedField.append(out, decoded, preview);
         }
     }
 }

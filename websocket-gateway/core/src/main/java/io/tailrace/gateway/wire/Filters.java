@@ -5,6 +5,8 @@ import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Filter.Comparison;
 import io.tailrace.gateway.session.Filter.FieldTest;
 import io.tailrace.gateway.session.Filter.HeaderTest;
+import io.tailrace.gateway.value.Field;
+import io.tailrace.gateway.value.Value;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
@@ -22,9 +24,9 @@ public final class Filters {
     /** The maximum number of header and field tests in a filter, which limits the work for each record. */
     private static final int MAX_TESTS = 16;
 
-    private static final int MAX_PATH_LENGTH = 200;
+    private static final int MAX_OPERANDS = 256;
 
-    private static final Set<String> FIELDS = Set.of("key", "keyPrefix", "headers", "json");
+    private static final Set<String> FIELDS = Set.of("key", "keyPrefix", "keyJson", "headers", "json");
 
     private Filters() {}
 
@@ -45,10 +47,15 @@ public final class Filters {
             }
         }
         List<FieldTest> tests = new ArrayList<>();
-        if (fields.has("json")) {
-            for (Map.Entry<String, Object> field : fields.object("json").object()) {
-                tests.addAll(tests(field.getKey(), field.getValue()));
+        for (String part : List.of("keyJson", "json")) {
+            if (fields.has(part)) {
+                fields.object(part)
+                        .object()
+                        .forEach(it -> tests.addAll(tests(field(part.equals("keyJson"), it.getKey()), it.getValue())));
             }
+        }
+        if (tests.stream().mapToInt(it -> it.operands().size()).sum() > MAX_OPERANDS) {
+            throw new BadFrameException("a filter may have " + MAX_OPERANDS + " operands, including those of \"in\"");
         }
         if (headers.size() + tests.size() > MAX_TESTS) {
             throw new BadFrameException("a filter may have " + MAX_TESTS + " tests");
@@ -68,35 +75,63 @@ public final class Filters {
         return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
     }
 
-    private static List<FieldTest> tests(String path, @Nullable Object expected) {
-        if (path.isEmpty() || path.length() > MAX_PATH_LENGTH) {
-            throw new BadFrameException("a path has 1 to " + MAX_PATH_LENGTH + " characters");
+    private static Field field(boolean isOfKey, String path) {
+        try {
+            return new Field(isOfKey, Field.parse(path).path());
+        } catch (IllegalArgumentException invalid) {
+            throw new BadFrameException(String.valueOf(invalid.getMessage()));
         }
-        List<String> steps = List.of(path.split("\\.", -1));
-        if (!(expected instanceof JsonObject comparisons)) {
-            return List.of(new FieldTest(steps, Comparison.EQ, operand(Comparison.EQ, expected)));
-        }
-        List<FieldTest> tests = new ArrayList<>();
-        for (Map.Entry<String, Object> one : comparisons) {
-            Comparison comparison = Arrays.stream(Comparison.values())
-                    .filter(known -> known.name().toLowerCase(Locale.ROOT).equals(one.getKey()))
-                    .findFirst()
-                    .orElseThrow(
-                            () -> new BadFrameException("a comparison is one of eq, ne, lt, le, gt, ge and prefix"));
-            tests.add(new FieldTest(steps, comparison, operand(comparison, one.getValue())));
-        }
-        return tests;
     }
 
-    private static @Nullable Object operand(Comparison comparison, @Nullable Object value) {
-        boolean fits =
+    /** An object without comparisons is no test, because that is the JSON of a range whose bounds are undefined. */
+    private static List<FieldTest> tests(Field field, @Nullable Object expected) {
+        return expected instanceof JsonObject comparisons
+                ? comparisons.stream()
+                        .map(it -> test(field, it.getKey(), it.getValue()))
+                        .toList()
+                : List.of(test(field, "eq", expected));
+    }
+
+    private static FieldTest test(Field field, String name, @Nullable Object operand) {
+        if (name.equals("in")) {
+            if (!(operand instanceof JsonArray list) || list.size() > MAX_OPERANDS) {
+                throw new BadFrameException(field + ": \"in\" takes an array of at most " + MAX_OPERANDS + " values");
+            }
+            return new FieldTest(
+                    field,
+                    Comparison.EQ,
+                    list.stream()
+                            .map(it -> operand(field, Comparison.EQ, it))
+                            .distinct()
+                            .sorted()
+                            .toList());
+        }
+        Comparison comparison = Arrays.stream(Comparison.values())
+                .filter(known -> known.name().toLowerCase(Locale.ROOT).equals(name))
+                .findFirst()
+                .orElseThrow(
+                        () -> new BadFrameException(
+                                field
+                                        + ": a comparison is one of eq, ne, in, lt, le, gt, ge and prefix; a nested field has a path such as \"customer.name\""));
+        return new FieldTest(field, comparison, List.of(operand(field, comparison, operand)));
+    }
+
+    private static Value operand(Field field, Comparison comparison, @Nullable Object json) {
+        Value value = Value.of(json);
+        String problem =
                 switch (comparison) {
-                    case EQ, NE -> !(value instanceof JsonObject) && !(value instanceof JsonArray);
-                    case LT, LE, GT, GE -> value instanceof Number || value instanceof String;
-                    case PREFIX -> value instanceof String;
+                    case EQ, NE ->
+                        value.isScalar()
+                                ? null
+                                : "an operand is a string, a number, a boolean or null; for one of several, use {\"in\":[…]}";
+                    case LT, LE, GT, GE ->
+                        value.asNumber() != null || value.asString() != null
+                                ? null
+                                : "only numbers and strings have an order";
+                    case PREFIX -> value.asString() != null ? null : "a prefix is a string";
                 };
-        if (!fits) {
-            throw new BadFrameException("a field cannot be compared so");
+        if (problem != null) {
+            throw new BadFrameException(field + ": " + problem);
         }
         return value;
     }

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An index of the filters and encodings ({@link View}s) of a topic's subscribers, which finds those that match a
- * record. Views with a key filter are found by key, so ten thousand of them cost one lookup. The others are tested one
- * by one.
+ * record. Views with a key filter are found by key, so ten thousand of them cost one lookup. Among the others, and
+ * among those of one key, a {@link FilterIndex} finds the candidates.
  *
  * <p>The common case is one view per key and no other test. The structure is designed to need few memory accesses for
  * it, because most of ten thousand views are not in the CPU cache.
@@ -28,7 +28,7 @@ public final class Interests {
      */
     private final KeyIndex<Interest> byKey = new KeyIndex<>();
 
-    private final Map<View, Interest> others = new ConcurrentHashMap<>();
+    private final Group others = new Group();
 
     /** The number of views that want batches as they are stored. */
     private int stored;
@@ -46,6 +46,36 @@ public final class Interests {
         void onUndecided(View view);
     }
 
+    /** Views that the key does not tell apart. */
+    private static final class Group {
+        private final Map<View, Interest> byView = new ConcurrentHashMap<>(2);
+        private final FilterIndex<Interest> index = new FilterIndex<>();
+
+        void add(View view, int loop) {
+            Interest interest = byView.computeIfAbsent(view, Interest::new);
+            interest.add(loop);
+            if (interest.times == 1) {
+                index.add(view, interest);
+            }
+        }
+
+        void remove(View view) {
+            Interest known = byView.get(view);
+            if (known != null && --known.times == 0) {
+                byView.remove(view);
+                index.remove(view, known);
+            }
+        }
+
+        boolean isEmpty() {
+            return byView.isEmpty();
+        }
+
+        void show(Record record, Matches shown) {
+            index.forEachCandidate(record, interest -> interest.show(record, shown));
+        }
+    }
+
     private static final class Interest {
         private final View view;
         private final boolean asksForKeyOnly;
@@ -60,17 +90,17 @@ public final class Interests {
         private long loops;
 
         /** The other views that filter by the same key. */
-        private volatile @Nullable Map<View, Interest> more;
+        private volatile @Nullable Group more;
 
         Interest(View view) {
             this.view = view;
             this.asksForKeyOnly = view.asksForKeyOnly();
         }
 
-        Map<View, Interest> others() {
-            Map<View, Interest> known = more;
+        Group others() {
+            Group known = more;
             if (known == null) {
-                known = new ConcurrentHashMap<>(2);
+                known = new Group();
                 more = known;
             }
             return known;
@@ -98,9 +128,9 @@ public final class Interests {
 
         void showAll(Record record, Matches shown) {
             show(record, shown);
-            Map<View, Interest> behind = more;
+            Group behind = more;
             if (behind != null) {
-                behind.values().forEach(interest -> interest.show(record, shown));
+                behind.show(record, shown);
             }
         }
     }
@@ -119,14 +149,14 @@ public final class Interests {
         }
         List<KeyIndex.Entry> entries = KeyIndex.entries(view.filter());
         if (entries.isEmpty()) {
-            others.computeIfAbsent(view, Interest::new).add(loop);
+            others.add(view, loop);
         }
         for (KeyIndex.Entry entry : entries) {
             Interest first = byKey.computeIfAbsent(entry, it -> new Interest(view));
             if (first.view.equals(view)) {
                 first.add(loop);
             } else {
-                first.others().computeIfAbsent(view, Interest::new).add(loop);
+                first.others().add(view, loop);
             }
         }
     }
@@ -157,7 +187,7 @@ public final class Interests {
         }
         List<KeyIndex.Entry> entries = KeyIndex.entries(view.filter());
         if (entries.isEmpty()) {
-            remove(view, others);
+            others.remove(view);
         }
         entries.forEach(entry -> remove(view, entry));
     }
@@ -167,21 +197,14 @@ public final class Interests {
         if (first == null) {
             return;
         }
-        Map<View, Interest> more = first.more;
+        Group more = first.more;
         if (first.view.equals(view)) {
             first.times = Math.max(0, first.times - 1);
         } else if (more != null) {
-            remove(view, more);
+            more.remove(view);
         }
         if (first.times == 0 && (more == null || more.isEmpty())) {
             byKey.remove(entry);
-        }
-    }
-
-    private static void remove(View view, Map<View, Interest> some) {
-        Interest known = some.get(view);
-        if (known != null && --known.times == 0) {
-            some.remove(view);
         }
     }
 
@@ -204,7 +227,7 @@ public final class Interests {
 
     void forEach(Record record, Matches shown) {
         if (!others.isEmpty()) {
-            others.values().forEach(interest -> interest.show(record, shown));
+            others.show(record, shown);
         }
         @Nullable ByteBuffer key = byKey.isEmpty() ? null : record.key();
         if (key != null) {

@@ -3,6 +3,7 @@ package io.tailrace.gateway.wire;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
+import io.tailrace.gateway.decoding.RecordDecoder;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Position;
@@ -216,7 +217,7 @@ public final class SharedDecoder {
     }
 
     private boolean take(Record record) {
-        isAbandoned |= mustBeCheap && record instanceof FramedRecord;
+        isAbandoned |= mustBeCheap && RecordDecoder.mayNameSchema(record);
         if (bytes >= PASS_BYTES || isAbandoned) {
             return false;
         }

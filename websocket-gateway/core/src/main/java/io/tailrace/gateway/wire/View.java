@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tailrace.gateway.decoding.Decoded;
 import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Filter.FieldTest;
 import io.tailrace.gateway.session.Filter.HeaderTest;
 import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.value.Field;
+import io.tailrace.gateway.value.Fields;
+import io.tailrace.gateway.value.Value;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +29,8 @@ public final class View {
 
     /** The view of subscribers that receive whole batches as they are stored, without a filter. */
     public static final View STORED = all(Encoding.STORED);
+
+    private static final ByteBuffer JSON_NULL = ByteBuffer.wrap("null".getBytes(UTF_8));
 
     private final Encoding encoding;
     private final Filter filter;
@@ -132,7 +142,69 @@ public final class View {
 
     /** Like {@link #shows}, for a record that does not come from a {@link BatchScan}. */
     public boolean showsStored(Record record) {
-        return shows(new FramedRecord.Wrapper().wrap(record));
+        return shows(record);
+    }
+
+    /** Returns the record in a form that is decoded and parsed only once for all views. Those of a {@link BatchScan} have it. */
+    public static Record parsed(Record record) {
+        return FramedRecord.of(record);
+    }
+
+    /** Returns the value of a field, or {@link Value#MISSING}. Like all that read fields, it throws if the node lacks the schema. */
+    public Value sortValue(Record record, Field field) {
+        return fields(record, field).get(field);
+    }
+
+    /** Returns keys of which one is among the {@link FieldTest#hashKeys} of each equality test that the field passes. */
+    public Set<Object> hashKeys(Record record, Field field) {
+        Set<Object> keys = new HashSet<>();
+        fields(record, field).anyMatch(field, value -> {
+            value.addHashKeys(keys);
+            return false;
+        });
+        return keys;
+    }
+
+    /** Returns true for a tombstone, and for the JSON {@code null} that Kafka Connect can write instead. It never throws. */
+    public boolean isDeletion(Record record) {
+        ByteBuffer value = record.value();
+        if (value == null) {
+            return true;
+        }
+        boolean isNumber = schemas != null && schemas.numberFormat(false).read(value) != null;
+        // Most payloads are objects, which their last byte reveals without parsing.
+        return !isNumber
+                && (value.equals(JSON_NULL)
+                        || (Fields.mayHaveEnvelope(value)
+                                && value.get(value.limit() - 2) != '}'
+                                && Fields.of(value).isNull()));
+    }
+
+    /** Returns true if the record has a value of a suitable type for each test of order or prefix. */
+    public boolean isComparable(Record record) {
+        Record parsed = parsed(record);
+        return filter.fields().stream().allMatch(test -> isComparable(parsed, test));
+    }
+
+    private boolean isComparable(Record record, FieldTest test) {
+        return test.appliesTo(Value.MISSING) || fields(record, test.field()).anyMatch(test.field(), test::appliesTo);
+    }
+
+    /** Returns an error for the client if a test cannot hold for the type that its field has in this record. */
+    public @Nullable String typeMismatch(Record record) {
+        Record parsed = parsed(record);
+        for (FieldTest test : filter.fields()) {
+            Value value = isComparable(parsed, test) ? Value.MISSING : sortValue(parsed, test.field());
+            if (!value.isNull() && !value.equals(Value.MISSING)) {
+                return "the test " + test + " cannot hold, because the field is " + value.typeName()
+                        + "; compare it in that form, or write the records with a schema that names its type";
+            }
+        }
+        return null;
+    }
+
+    private Fields fields(Record record, Field field) {
+        return FramedRecord.of(record).fields(schemas, field.isOfKey());
     }
 
     public boolean decodes() {
@@ -148,10 +220,13 @@ public final class View {
         if (filter.fields().isEmpty()) {
             return true;
         }
-        ByteBuffer json = valueToTest(record);
-        return json == null
-                ? FieldTests.fit(filter.fields(), record.value())
-                : FieldTests.fitDecoded(filter.fields(), json);
+        Record parsed = parsed(record);
+        for (FieldTest test : filter.fields()) {
+            if (!fields(parsed, test.field()).anyMatch(test.field(), test::holdsFor)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**

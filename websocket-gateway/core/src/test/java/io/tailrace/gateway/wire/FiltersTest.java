@@ -113,6 +113,9 @@ final class FiltersTest {
                 "{\"json\":{\"a\":{\"lt\":true}}}",
                 "{\"json\":{\"a\":[1]}}",
                 "{\"json\":{\"\":1}}",
+                "{\"json\":{\"a\":{\"in\":1}}}",
+                "{\"json\":{\"a\":{\"in\":[{}]}}}",
+                "{\"json\":{\"a\":1e999}}",
                 "[]"
             })
     void refusesUnsupportedFilters(String filter) {

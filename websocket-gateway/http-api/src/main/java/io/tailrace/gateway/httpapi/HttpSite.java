@@ -178,6 +178,12 @@ public final class HttpSite {
                 .exposedHeader(RecordsResource.EXPIRES_IN);
         router.route().handler(ctx -> {
             if (OriginPolicy.isForeign(ctx.request())) {
+                // A WebSocket carries the page's cookies, which a proxy may require. So must its fallback.
+                if (PollingResource.isFor(ctx)
+                        && origins.allowsCredentials(
+                                ctx.request(), ctx.request().getHeader(HttpHeaders.ORIGIN))) {
+                    ctx.response().putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_CREDENTIALS, "true");
+                }
                 cors.handle(ctx);
             } else {
                 ctx.next();

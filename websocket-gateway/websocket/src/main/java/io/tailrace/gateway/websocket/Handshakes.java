@@ -287,7 +287,12 @@ public final class Handshakes {
     private void later(HttpServerRequest request, int seconds) {
         count(Handshake.REFUSED);
         // A polling page of another origin could not otherwise tell a busy node from one without long polling.
-        request.response().putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+        String origin = request.getHeader(HttpHeaders.ORIGIN);
+        boolean hasCookies = origin != null && origins.allowsCredentials(request, origin);
+        request.response().putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN, hasCookies ? origin : "*");
+        if (hasCookies) {
+            request.response().putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_CREDENTIALS, "true");
+        }
         request.response().putHeader(HttpHeaders.RETRY_AFTER, Integer.toString(seconds));
         refuse(request, UNAVAILABLE, "too many at once; come again later");
     }

@@ -34,10 +34,11 @@ import org.slf4j.LoggerFactory;
 public final class PolledSockets implements Shareable {
 
     private static final Logger LOG = LoggerFactory.getLogger(PolledSockets.class);
-    /** The longest time for which a request is held. Proxies commonly allow 30 s or more. */
-    public static final long MAX_WAIT_MS = 20_000;
+    /** The longest time for which a request is held. Envoy allows 15 s by default. */
+    public static final long MAX_WAIT_MS = 10_000;
 
-    private static final long FORWARD_TIMEOUT_MS = MAX_WAIT_MS + 5_000;
+    /** A node of 0.6.0 holds a request for 20 s. */
+    private static final long FORWARD_TIMEOUT_MS = 25_000;
 
     /** A stopping node waits this long for the next request of a client. */
     private static final long QUIET_MS = 1_000;

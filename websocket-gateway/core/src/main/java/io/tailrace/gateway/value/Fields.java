@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.value;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fields of one key or value. Its JSON is checked once, and each field is read once for all filters. Bytes that are
+ * not JSON have no fields. Not thread-safe.
+ *
+ * <p>In an {@link Envelope}, a path may begin at the envelope or at the payload.
+ */
+public final class Fields {
+
+    private static final int MAX_CACHED_FIELDS = 64;
+
+    /** A decimal's scale can turn a few bytes into a thousand digits. */
+    private static final int MAX_GROWTH = 32;
+
+    private final JsonBytes json;
+    private final int root;
+
+    /** The position of the payload; without an envelope, that of the root. */
+    private final int content;
+
+    private final FieldTypes types;
+    private final Map<List<String>, Value> found = new HashMap<>();
+
+    private Fields(JsonBytes json, int root, int content, FieldTypes types) {
+        this.json = json;
+        this.root = root;
+        this.content = content;
+        this.types = types;
+    }
+
+    public static Fields of(@Nullable ByteBuffer bytes) {
+        return of(bytes, FieldTypes.NONE);
+    }
+
+    /** @param types those of the schema by which the JSON was decoded */
+    public static Fields of(@Nullable ByteBuffer bytes, FieldTypes types) {
+        JsonBytes json = new JsonBytes(bytes == null ? new byte[0] : Utils.toArray(bytes.duplicate()));
+        boolean mayHaveEnvelope = mayHaveEnvelope(bytes);
+        Envelope envelope = mayHaveEnvelope ? Envelope.cached(json) : null;
+        if (envelope == null && !json.isValid(0, json.bytes.length)) {
+            return new Fields(json, JsonBytes.NONE, JsonBytes.NONE, FieldTypes.NONE);
+        }
+        int root = json.skipSpace(0);
+        if (envelope == null && mayHaveEnvelope) {
+            envelope = Envelope.parse(json, root);
+        }
+        return envelope == null
+                ? new Fields(json, root, root, types)
+                : new Fields(json, root, envelope.payloadAt(), envelope.types);
+    }
+
+    /** Reads only the first bytes. */
+    public static boolean mayHaveEnvelope(@Nullable ByteBuffer bytes) {
+        return bytes != null && Envelope.mayBeIn(bytes);
+    }
+
+    public boolean hasEnvelope() {
+        return content != root;
+    }
+
+    /** Returns true for the JSON {@code null}, also in an envelope. */
+    public boolean isNull() {
+        return content != JsonBytes.NONE && json.bytes[content] == 'n';
+    }
+
+    /** Returns the first value of a field, or {@link Value#MISSING}. */
+    public Value get(Field field) {
+        Value known = found.get(field.path());
+        if (known != null) {
+            return known;
+        }
+        Value[] first = {Value.MISSING};
+        search(field.path(), value -> {
+            first[0] = value;
+            return true;
+        });
+        if (found.size() < MAX_CACHED_FIELDS) {
+            found.put(field.path(), first[0]);
+        }
+        return first[0];
+    }
+
+    /** Returns true if the field exists, and any of its values passes the test. */
+    public boolean anyMatch(Field field, Predicate<Value> test) {
+        if (field.hasWildcard()) {
+            return search(field.path(), test);
+        }
+        Value value = get(field);
+        return !value.equals(Value.MISSING) && test.test(value);
+    }
+
+    private boolean search(List<String> path, Predicate<Value> test) {
+        if (root == JsonBytes.NONE) {
+            return false;
+        }
+        if (!json.isStructure(content) && path.equals(Field.WHOLE)) {
+            return search(content, types, path, 1, test);
+        }
+        return switch (hasEnvelope() ? path.getFirst() : "") {
+            case Envelope.PAYLOAD -> search(content, types, path, 1, test);
+            case Envelope.SCHEMA -> search(root, FieldTypes.NONE, path, 0, test);
+            case Field.ANY ->
+                search(content, types, path, 1, test)
+                        || search(json.child(root, Envelope.SCHEMA), FieldTypes.NONE, path, 1, test);
+            default -> search(content, types, path, 0, test);
+        };
+    }
+
+    private boolean search(int at, FieldTypes type, List<String> path, int depth, Predicate<Value> test) {
+        if (depth == path.size()) {
+            Value logical = type.read(json, at);
+            return test.test(logical == null ? json.value(at) : logical);
+        }
+        String step = path.get(depth);
+        if (!step.equals(Field.ANY)) {
+            int child = json.child(at, step);
+            return child != JsonBytes.NONE && search(child, type.child(step), path, depth + 1, test);
+        }
+        for (JsonBytes.Children it = json.children(at); it.next(); ) {
+            if (search(it.at, type.isEmpty() ? type : type.child(it.name()), path, depth + 1, test)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the JSON without its envelope, with decimals as numbers and times in ISO 8601; null if there is none. */
+    public @Nullable ByteBuffer payload() {
+        if (root == JsonBytes.NONE) {
+            return null;
+        }
+        Rewrite out = new Rewrite(content);
+        return applyTypes(content, types, out) ? out.finish(json.end(content)) : null;
+    }
+
+    private boolean applyTypes(int at, FieldTypes type, Rewrite out) {
+        Value logical = type.read(json, at);
+        if (logical != null) {
+            out.replace(at, logical.toLosslessJson());
+            return out.bytes.size() / MAX_GROWTH <= json.bytes.length;
+        }
+        for (JsonBytes.Children it = json.children(at); !type.isEmpty() && it.next(); ) {
+            if (!applyTypes(it.at, type.child(it.name()), out)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Returns the bytes that the writer of this key would write for another: with the same envelope, spaces and order.
+     * Returns null unless both are objects with the same names.
+     *
+     * @throws IllegalArgumentException if a field has a logical type, and the other key lacks its stored form
+     */
+    public @Nullable ByteBuffer withValuesOf(Fields other) {
+        if (root == JsonBytes.NONE
+                || other.root == JsonBytes.NONE
+                || !json.isObject(content)
+                || !other.json.isObject(other.content)) {
+            return null;
+        }
+        Map<String, Integer> given = new HashMap<>();
+        for (JsonBytes.Children it = other.json.children(other.content); it.next(); ) {
+            given.put(it.name(), it.at);
+        }
+        Rewrite out = new Rewrite(0);
+        for (JsonBytes.Children it = json.children(content); it.next(); ) {
+            Integer at = given.remove(it.name());
+            if (at == null) {
+                return null;
+            }
+            Value own = json.value(it.at);
+            Value value = other.json.value(at);
+            FieldTypes type = types.child(it.name());
+            boolean isLogical =
+                    type.read(other.json, at) == null || (own.asString() != null && value.asNumber() != null);
+            if (isLogical && !other.hasEnvelope() && type.read(json, it.at) != null) {
+                throw new IllegalArgumentException("the field \"" + it.name()
+                        + "\" of the key is a decimal or a time; name the record by its \"key\" or \"keyJson\"");
+            }
+            String digits = own.asNumber() != null && own.asString() == null && value.asNumber() != null
+                    ? value.asString()
+                    : null;
+            out.replace(it.at, digits == null ? other.json.source(at) : digits);
+        }
+        return given.isEmpty() ? out.finish(json.bytes.length) : null;
+    }
+
+    /** A copy of the JSON in which some values are replaced, from left to right. */
+    private final class Rewrite {
+        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
+        private int copied;
+
+        Rewrite(int from) {
+            this.copied = from;
+        }
+
+        void replace(int at, String replacement) {
+            bytes.write(json.bytes, copied, at - copied);
+            bytes.writeBytes(replacement.getBytes(UTF_8));
+            copied = json.end(at);
+        }
+
+        ByteBuffer finish(int until) {
+            bytes.write(json.bytes, copied, until - copied);
+            return ByteBuffer.wrap(bytes.toByteArray());
+        }
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.value;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/** The types of Kafka Connect and Debezium whose stored form does not compare or read as users expect. */
+enum LogicalType {
+    DECIMAL("org.apache.kafka.connect.data.Decimal"),
+    DATE("org.apache.kafka.connect.data.Date"),
+    TIME("org.apache.kafka.connect.data.Time"),
+    TIMESTAMP("org.apache.kafka.connect.data.Timestamp"),
+    VARIABLE_DECIMAL("io.debezium.data.VariableScaleDecimal"),
+    DEBEZIUM_DATE("io.debezium.time.Date"),
+    MILLI_TIME("io.debezium.time.Time"),
+    MICRO_TIME("io.debezium.time.MicroTime"),
+    NANO_TIME("io.debezium.time.NanoTime"),
+    MILLI_TIMESTAMP("io.debezium.time.Timestamp"),
+    MICRO_TIMESTAMP("io.debezium.time.MicroTimestamp"),
+    NANO_TIMESTAMP("io.debezium.time.NanoTimestamp");
+
+    /** Just under a thousand digits, the most that a JSON number may have. Printing more takes quadratic time. */
+    private static final int MAX_DECIMAL_CHARS = 552;
+
+    private final String schemaName;
+
+    LogicalType(String schemaName) {
+        this.schemaName = schemaName;
+    }
+
+    static @Nullable LogicalType named(@Nullable Object name) {
+        return Arrays.stream(values())
+                .filter(it -> it.schemaName.equals(name))
+                .findAny()
+                .orElse(null);
+    }
+
+    /** Returns a decimal as a number and a time in ISO 8601; null if the stored value does not fit this type. */
+    @Nullable
+    Value read(JsonBytes json, int at, Value scale) {
+        Value stored = json.value(at);
+        if (stored.isNull()) {
+            return null;
+        }
+        try {
+            Value logical =
+                    switch (this) {
+                        case DECIMAL -> decimal(stored, scale);
+                        case VARIABLE_DECIMAL -> decimal(child(json, at, "value"), child(json, at, "scale"));
+                        case DATE, DEBEZIUM_DATE ->
+                            Value.string(LocalDate.ofEpochDay(whole(stored)).toString());
+                        case TIME, MILLI_TIME -> timeOfDay(stored, 1_000_000);
+                        case MICRO_TIME -> timeOfDay(stored, 1_000);
+                        case NANO_TIME -> timeOfDay(stored, 1);
+                        case TIMESTAMP ->
+                            Value.string(Instant.ofEpochMilli(whole(stored)).toString());
+                        case MILLI_TIMESTAMP -> withoutZone(stored, ChronoUnit.MILLIS);
+                        case MICRO_TIMESTAMP -> withoutZone(stored, ChronoUnit.MICROS);
+                        case NANO_TIMESTAMP -> withoutZone(stored, ChronoUnit.NANOS);
+                    };
+            return logical.storedAs(stored);
+        } catch (IllegalArgumentException | ArithmeticException | DateTimeException misfit) {
+            return null;
+        }
+    }
+
+    private static Value child(JsonBytes json, int parent, String name) {
+        int at = json.child(parent, name);
+        return at == JsonBytes.NONE ? Value.MISSING : json.value(at);
+    }
+
+    private static Value decimal(Value stored, Value scale) {
+        String base64 = stored.asString();
+        if (base64 == null && stored.asNumber() != null) {
+            return stored; // decimal.format=NUMERIC
+        }
+        if (base64 == null || base64.length() > MAX_DECIMAL_CHARS || Math.absExact(whole(scale)) > Value.MAX_SCALE) {
+            throw new IllegalArgumentException("not a decimal");
+        }
+        return Value.decimal(new BigDecimal(new BigInteger(Base64.getDecoder().decode(base64)), (int) whole(scale)));
+    }
+
+    private static Value timeOfDay(Value stored, long nanosPerUnit) {
+        return Value.string(DateTimeFormatter.ISO_LOCAL_TIME.format(
+                LocalTime.ofNanoOfDay(Math.multiplyExact(whole(stored), nanosPerUnit))));
+    }
+
+    private static Value withoutZone(Value stored, ChronoUnit unit) {
+        return Value.string(DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(
+                LocalDate.EPOCH.atStartOfDay().plus(whole(stored), unit)));
+    }
+
+    private static long whole(Value stored) {
+        BigDecimal number = stored.asNumber();
+        if (number == null) {
+            throw new IllegalArgumentException("not a number");
+        }
+        return number.longValueExact();
+    }
+}
