@@ -66,7 +66,7 @@ test('a topic can have the numbers of Kafka', async (t) => {
 test('keys of Avro are found in each version of their schema', async (t) => {
   const it = await site(t, 'avro-keys');
   for (const [type, id] of [['int', 1], ['long', 200]]) {
-    await backend('REGISTRY/subjects/avro-keys-key/versions', { schema: JSON.stringify({ type: 'record', name: 'Key', fields: [{ name: 'id', type }] }) });
+    await backend('../subjects/avro-keys-key/versions', { schema: JSON.stringify({ type: 'record', name: 'Key', fields: [{ name: 'id', type }] }) });
     await it.client.publish('avro-keys', id, { key: { id }, encode: { key: true } });
   }
   await it.findsEachRow(2);

@@ -90,8 +90,9 @@ final class FieldFiltersTest {
 
     @Test
     void writesThePayloadWithItsTypes() {
-        assertThat(UTF_8.decode(Fields.of(record("k", TICKET).value()).payload()))
-                .hasToString(
+        assertThat(UTF_8.decode(Fields.of(record("k", TICKET).value()).payload())
+                        .toString())
+                .isEqualTo(
                         json(
                                 "{'after':{'amount':19.90,'rate':-0.001,'due':'2027-01-05','at':['1970-01-01T00:00:01.5',null]}}"));
     }
