@@ -170,7 +170,8 @@ final class GatewayDeployment {
                 topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
         DurableStreams streams = startStreams(
                 logs, configs, metadata, keys.atThisNode(), telling.gateway().durableStreams());
-        Tables tables = tables(logs, keys, metadata, configs);
+        TailReaders tails = new TailReaders(config.node().shards(), id -> metadata.image().topic(id).isPresent());
+        Tables tables = tables(logs, tails, keys, metadata, configs);
         followers.set(new Followers(indexes, keys, tables, revocations, streams, peers.reads()));
         RecentReads recent = new RecentReads(configs, memory.account(MemoryUse.RECENT_READS));
         peers.reads().serve(recent, memory);
@@ -189,8 +190,7 @@ final class GatewayDeployment {
                 node,
                 GatewayVerticle.sessions(GatewayMemory.of(vertx)),
                 startMoves(metadata, users.audience()),
-                new TailReaders(
-                        config.node().shards(), id -> metadata.image().topic(id).isPresent()),
+                tails,
                 recent,
                 keys,
                 tables,
@@ -256,10 +256,10 @@ final class GatewayDeployment {
     }
 
     private Tables tables(
-            LogShards logs, Lookups keys, MetadataView metadata, Function<TopicImage, LogConfig> configs) {
+            LogShards logs, TailReaders tails, Lookups keys, MetadataView metadata, Function<TopicImage, LogConfig> configs) {
         return new Tables(
                 vertx,
-                new Tables.Dependencies(logs, keys, metadata, topic -> configs.apply(topic)
+                new Tables.Dependencies(logs, tails, keys, metadata, topic -> configs.apply(topic)
                         .compaction()
                         .deleteRetentionMs()),
                 WorkerLanes.count(memory),

@@ -23,6 +23,7 @@ public enum MemoryUse {
     HTTP_BODIES(Kind.WORK, 512, Share.of(16).atLeast(16), "request bodies from 100 KB", "503 after 10 s"),
     STREAM_WRITES(Kind.WORK, 512, Share.of(32).within(8, 64), "writes to durable streams", "429 after 45 s"),
     STREAM_REPLIES(Kind.WORK, 512, Share.of(16).within(8, 64), "unsent messages of streams", "they are read again"),
+    TABLE_READS(Kind.WORK, 512, Share.of(32), "new records that tables have yet to apply", "they are read again"),
     KEY_SEARCHES(Kind.WORK, 512, Share.of(16), "searches for the rows of tables", "they take smaller steps"),
     PEER_LOOKUPS(Kind.WORK, 512, Share.of(3, 64), "look-ups of other gateways", "a retriable error"),
     PEER_READS(Kind.WORK, 512, Share.of(32), "unsent records for other gateways", "reads wait"),
@@ -33,7 +34,7 @@ public enum MemoryUse {
     PARSED_SCHEMAS(Kind.CACHE, 512, Share.of(16), "parsed schemas", "they are parsed again"),
     RECENT_READS(Kind.CACHE, 512, Share.of(32).within(0, 64), "reads for resuming browsers", "they are repeated"),
     KEY_INDEXES(Kind.CACHE, 512, Share.of(32), "the buffers of key indexes", "they are written earlier"),
-    KEY_SETS(Kind.CACHE, 512, Share.of(64), "the keys of other gateways' tables", "they are sent again"),
+    KEY_SETS(Kind.CACHE, 512, Share.of(64), "the keys of tables at nodes of 0.6.0", "they are sent again"),
     STREAM_CACHE(Kind.CACHE, 256, Share.of(32).within(4, 32), "the ends of durable streams", "they are read again"),
     LAG_HISTORY(Kind.CACHE, 512, Share.of(16), "the console's history of lag", "it covers less");
 

@@ -161,7 +161,7 @@ public final class ClusterLogs implements LogShards {
             Read.Result result = found.result();
             if (!result.records().isEmpty()) {
                 return read.deadlineMs() == 0
-                        ? withLeadersEnd(partition, result).map(it -> new KeyedResult(it, found.keysVersion()))
+                        ? withLeadersEnd(partition, result).map(found::with)
                         : Future.succeededFuture(found);
             }
             // After an empty response the leader does not wait, because the next records should come from nearby.

@@ -7,14 +7,16 @@ import io.tailrace.gateway.wire.Interests;
 import io.tailrace.gateway.wire.KeyIndex;
 import io.tailrace.gateway.wire.View;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 
 /**
- * What the live subscribers of a node want from one topic. A view is registered once, for all partitions.
+ * What the live subscribers and tables of a node want from one topic. A view is registered once, for all partitions.
  *
  * <p>Views are added while reads are running, here and on other nodes. So each addition gets a {@link Version}, and
  * each read names the version that it has covered. Thread-safe.
@@ -44,6 +46,12 @@ final class FollowedTopic implements WantedKeys {
     private final Interests interests = new Interests();
     private final ConcurrentMap<PartitionKey, TailReader> readers = new ConcurrentHashMap<>();
     private final Set<Runnable> listeners = new CopyOnWriteArraySet<>();
+    /** The number of {@link TopicTap}s that want each key, and that want all records. */
+    private final Map<KeyIndex.Entry, Integer> tapped = new HashMap<>();
+
+    private int tapsOfAll;
+    private volatile boolean hasViews;
+    private int views;
     private volatile Version version = new Version(0, 0);
     private ByteBuffer hashes = ByteBuffer.allocate(0);
     private long prefixLengths;
@@ -54,8 +62,8 @@ final class FollowedTopic implements WantedKeys {
 
     private long exactAtMs;
 
-    /** The number of event loops that use this object. {@link TailReaders} guards it. */
-    int loops;
+    /** The number of event loops and taps that use this object. {@link TailReaders} guards it. */
+    int users;
 
     /** Returns no entries. The followed keys are sent as hashes, and only with reads that wait for new records. */
     @Override
@@ -81,17 +89,23 @@ final class FollowedTopic implements WantedKeys {
         return new Version(version.views, read.keysVersion());
     }
 
+    /** Returns false if a read needs no decoding. Ask for its {@linkplain #versionOf version} first. */
+    boolean hasViews() {
+        return hasViews;
+    }
+
     /** Adds a view, and returns the version that a read must cover to have all its records. */
     synchronized Version add(View view, int loop) {
         List<KeyIndex.Entry> entries = KeyIndex.entries(view.filter());
-        boolean widens = entries.isEmpty() && !interests.wantAllKeys();
+        boolean widens = entries.isEmpty() && !wantsAll();
         for (KeyIndex.Entry entry : entries) {
-            if (!interests.has(entry)) {
+            if (!has(entry)) {
                 append(entry);
                 widens = true;
             }
         }
         interests.add(view, loop);
+        hasViews = ++views > 0;
         version = new Version(version.views + 1, version.keys + (widens ? 1 : 0));
         if (widens) {
             listeners.forEach(Runnable::run);
@@ -101,8 +115,56 @@ final class FollowedTopic implements WantedKeys {
 
     synchronized void remove(View view) {
         interests.remove(view);
-        for (KeyIndex.Entry entry : KeyIndex.entries(view.filter())) {
-            stale += interests.has(entry) ? 0 : 1;
+        hasViews = --views > 0;
+        onRemoved(KeyIndex.entries(view.filter()));
+    }
+
+    /** Adds keys without a view, or all records for an empty list. Returns the version of the keys that has them. */
+    synchronized long addKeys(List<KeyIndex.Entry> entries) {
+        boolean widens = entries.isEmpty() && !wantsAll();
+        tapsOfAll += entries.isEmpty() ? 1 : 0;
+        for (KeyIndex.Entry entry : entries) {
+            if (!has(entry)) {
+                append(entry);
+                widens = true;
+            }
+            tapped.merge(entry, 1, Integer::sum);
+        }
+        if (widens) {
+            renewKeys();
+        }
+        return version.keys;
+    }
+
+    synchronized void removeKeys(List<KeyIndex.Entry> entries) {
+        tapsOfAll -= entries.isEmpty() ? 1 : 0;
+        entries.forEach(entry -> tapped.computeIfPresent(entry, (same, count) -> count == 1 ? null : count - 1));
+        onRemoved(entries);
+    }
+
+    /** Makes the other nodes report how far they have read without a match, as they do for each new version. */
+    synchronized void requestProgress() {
+        if (!wantsAll() && !listeners.isEmpty()) {
+            renewKeys();
+        }
+    }
+
+    private void renewKeys() {
+        version = new Version(version.views, version.keys + 1);
+        listeners.forEach(Runnable::run);
+    }
+
+    private boolean has(KeyIndex.Entry entry) {
+        return interests.has(entry) || tapped.containsKey(entry);
+    }
+
+    private boolean wantsAll() {
+        return tapsOfAll > 0 || interests.wantAllKeys();
+    }
+
+    private void onRemoved(List<KeyIndex.Entry> entries) {
+        for (KeyIndex.Entry entry : entries) {
+            stale += has(entry) ? 0 : 1;
         }
         if (stale > count() / 4) {
             rebuild();
@@ -117,7 +179,7 @@ final class FollowedTopic implements WantedKeys {
             exactAtMs = nowMs;
         }
         ByteBuffer sent = hashes.slice(0, Math.min(count(), MAX_KEYS) * Integer.BYTES);
-        return new Keys(version.keys, interests.wantAllKeys() || count() > MAX_KEYS, generation, sent, prefixLengths);
+        return new Keys(version.keys, wantsAll() || count() > MAX_KEYS, generation, sent, prefixLengths);
     }
 
     private int count() {
@@ -138,5 +200,6 @@ final class FollowedTopic implements WantedKeys {
         stale = 0;
         generation++;
         interests.forEachKey(this::append);
+        tapped.keySet().stream().filter(entry -> !interests.has(entry)).forEach(this::append);
     }
 }

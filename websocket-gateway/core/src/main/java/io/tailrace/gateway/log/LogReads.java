@@ -319,7 +319,8 @@ public final class LogReads {
                 .map(reply -> reply.results().get(0));
     }
 
-    static Read read(PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
+    /** Returns a request for committed records, which waits for one until the deadline. */
+    public static Read read(PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
         Read.Part part = new Read.Part(partition, position.offset(), maxBytes, NO_LEADER_EPOCH, position.leaderEpoch());
         return new Read(Isolation.READ_COMMITTED, deadlineMs, gate, new ByteBudget(maxBytes), List.of(part));
     }

@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.gateway.log.ReadMessages.Follow;
 import io.tailrace.gateway.log.ReadMessages.Found;
 import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.Excerpt;
 import io.tailrace.gateway.wire.HashedKeys;
 import io.tailrace.gateway.wire.SparseBatches;
 import io.tailrace.log.LogRead;
@@ -43,6 +44,9 @@ final class ReadCursor {
 
     /** The oldest version of the keys by which records after {@link #answered} were omitted. */
     private long version = KeyedResult.ALL_KEYS;
+
+    /** False if compaction has removed a record after {@link #answered}. */
+    private boolean isGapless = true;
 
     /** The offsets and aborted transactions of the newest read since {@link #answered}; null if there is none. */
     private Read.@Nullable Result progress;
@@ -117,7 +121,7 @@ final class ReadCursor {
     }
 
     /** @param keysVersion {@link KeyedResult#ALL_KEYS} if the batches are the stored ones */
-    void onScanned(Read.Result result, Position end, ByteBuffer batches, long keysVersion) {
+    void onScanned(Read.Result result, Excerpt read, ByteBuffer batches, long keysVersion) {
         if (closed) {
             return;
         }
@@ -133,7 +137,8 @@ final class ReadCursor {
                         storedReads > 0 ? result.aborted() : null,
                         null)
                 .withUnknownEnd(result.isEndUnknown());
-        position = end;
+        position = read.end();
+        isGapless &= read.isGapless();
         if (batches.hasRemaining()) {
             append(batches);
         }
@@ -168,11 +173,12 @@ final class ReadCursor {
             if (pieces.isEmpty() || piecesEnd < position.offset()) {
                 append(SparseBatches.emptyUntil(position));
             }
-            session.send(Found.of(asked.id(), read, joinedPieces(), version, SharedScans.aborted(read)));
+            session.send(Found.of(asked.id(), read, joinedPieces(), version, isGapless, SharedScans.aborted(read)));
             dropPieces();
             task = null;
             progress = null;
             answered = position;
+            isGapless = true;
             version = KeyedResult.ALL_KEYS;
         } else if (asked != null && last != null) {
             close();

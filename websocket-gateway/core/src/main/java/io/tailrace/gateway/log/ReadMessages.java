@@ -100,15 +100,15 @@ public final class ReadMessages {
             long logStartOffset,
             List<Read.AbortedTransaction> aborted,
             Optional<Read.Divergence> diverging,
-            boolean isEndUnknown)
+            boolean isEndUnknown,
+            boolean isGapless)
             implements Result {
 
         static Found of(
                 long id,
                 Read.Result read,
                 ByteBuffer batches,
-                long keysVersion,
-                List<Read.AbortedTransaction> aborted) {
+                long keysVersion, boolean isGapless, List<Read.AbortedTransaction> aborted) {
             return new Found(
                     id,
                     read.error(),
@@ -120,11 +120,11 @@ public final class ReadMessages {
                     read.logStartOffset(),
                     aborted,
                     Optional.ofNullable(read.diverging()),
-                    read.isEndUnknown());
+                    read.isEndUnknown(), isGapless);
         }
 
         static Found withoutRecords(long id, Read.Result read) {
-            return of(id, read, ByteBuffer.allocate(0), KeyedResult.ALL_KEYS, List.of());
+            return of(id, read, ByteBuffer.allocate(0), KeyedResult.ALL_KEYS, false, List.of());
         }
 
         @Override
@@ -148,7 +148,7 @@ public final class ReadMessages {
                                     aborted,
                                     diverging.orElse(null))
                             .withUnknownEnd(isEndUnknown),
-                    keysVersion);
+                    keysVersion, isGapless);
         }
     }
 }

@@ -37,7 +37,7 @@ final class SharedScans {
 
     record Start(PartitionKey partition, Position position, boolean fromAnyReplica) {}
 
-    private record Scanned(ByteBuffer stored, Position end, List<Optional<ByteBuffer>> selections) {}
+    private record Scanned(Excerpt read, List<Optional<ByteBuffer>> selections) {}
 
     private final TailHome home;
     private final Map<Start, List<ReadCursor>> waiting = new HashMap<>();
@@ -102,11 +102,10 @@ final class SharedScans {
     }
 
     private static Scanned scan(Position from, List<ReadCursor.Share> shares, Read.Result result) {
-        ByteBuffer stored = copyAndRelease(result);
-        Excerpt read = new Excerpt(from, aborted(result), stored);
+        Excerpt read = new Excerpt(from, aborted(result), copyAndRelease(result));
         List<HashedKeys> sets = new ArrayList<>(shares.size());
         shares.forEach(share -> Optional.ofNullable(share.keys()).ifPresent(sets::add));
-        return new Scanned(stored, read.end(), KeySelector.select(read, sets));
+        return new Scanned(read, KeySelector.select(read, sets));
     }
 
     private static void handOut(List<ReadCursor.Share> shares, Read.Result result, Scanned scanned) {
@@ -116,8 +115,8 @@ final class SharedScans {
             share.cursor()
                     .onScanned(
                             result,
-                            scanned.end,
-                            selection.orElse(scanned.stored),
+                            scanned.read,
+                            selection.orElseGet(scanned.read::batches),
                             selection.isPresent() ? share.version() : KeyedResult.ALL_KEYS);
         }
     }

@@ -11,12 +11,14 @@ import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.PartitionState;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.SubscriptionMachine;
+import io.tailrace.gateway.wire.Excerpt;
 import io.tailrace.gateway.wire.SharedDecoder;
 import io.tailrace.gateway.wire.SharedDecoder.Pass;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the end of a partition once for the whole node: one long poll, one decompression and one encoding. The bytes go
- * to the {@link Tail} of each event loop with subscribers there.
+ * to the {@link Tail} of each event loop with subscribers there. Tables get the same reads through a {@link TopicTap}.
  *
  * <pre>
  *   round ──► waiting read ──► pass ──► served by each tail that it concerns ──► round …
@@ -70,6 +72,7 @@ final class TailReader {
      */
     private final List<Tail> tails = new ArrayList<>();
 
+    private final List<TopicTap.Listener> taps = new ArrayList<>();
     private @Nullable Position position;
 
     private boolean closed;
@@ -108,13 +111,28 @@ final class TailReader {
         if (closed) {
             return false;
         }
+        tail.moveTo(startAt(at));
+        tails.add(tail);
+        return true;
+    }
+
+    /** Returns where the listener's first read begins, or null if the reader has closed. */
+    synchronized @Nullable Position attach(TopicTap.Listener tap, Position at) {
+        if (closed) {
+            return null;
+        }
+        taps.add(tap);
+        learnEpoch(at);
+        return startAt(at);
+    }
+
+    private Position startAt(Position at) {
+        Position next = position == null ? at : position;
         if (position == null) {
             position = at;
             home.execute(this::read);
         }
-        tail.moveTo(position);
-        tails.add(tail);
-        return true;
+        return next;
     }
 
     /** Takes a subscriber's leader epoch if the reader has none, so that it notices a truncation on that one's behalf. */
@@ -124,15 +142,20 @@ final class TailReader {
         }
     }
 
-    /** Unregisters an event loop's tail. The reader closes when the last one is gone. */
-    void detach(Tail tail) {
-        boolean last;
-        synchronized (this) {
-            tails.remove(tail);
-            last = tails.isEmpty() && !closed;
-            closed |= last;
+    synchronized void detach(Tail tail) {
+        tails.remove(tail);
+        closeIfUnused();
+    }
+
+    synchronized void detach(TopicTap.Listener tap) {
+        if (taps.remove(tap)) {
+            closeIfUnused();
         }
-        if (last) {
+    }
+
+    private void closeIfUnused() {
+        if (tails.isEmpty() && taps.isEmpty() && !closed) {
+            closed = true;
             topic.readers().remove(partition);
             home.execute(this::release);
         }
@@ -148,13 +171,22 @@ final class TailReader {
         }
     }
 
-    private synchronized void handOut(Pass pass, FollowedTopic.Version version) {
+    private synchronized void handOut(Pass pass, FollowedTopic.Version version, Supplier<KeyedExcerpt> read) {
         position = pass.next();
         unserved.set(1);
         for (Tail tail : tails) {
             if (!tail.skip(pass, version)) {
                 unserved.incrementAndGet();
                 tail.execute(() -> tail.serve(pass, version));
+            }
+        }
+        if (!taps.isEmpty()) {
+            KeyedExcerpt shared = read.get();
+            for (TopicTap.Listener tap : List.copyOf(taps)) {
+                if (!tap.offer(shared)) {
+                    detach(tap);
+                    tap.onDetached();
+                }
             }
         }
     }
@@ -217,7 +249,9 @@ final class TailReader {
                 && place() != null) {
             visibleEnd = result.end();
             FollowedTopic.Version version = topic.versionOf(found);
-            decode(at, result).onComplete(pass -> unpacked(at, pass, version), failure -> {
+            Supplier<ByteBuffer> copy = LogReads.copyOnce(result.records());
+            Supplier<KeyedExcerpt> read = () -> found.excerpt(at, copy.get());
+            decode(at, result, copy).onComplete(pass -> unpacked(at, pass, version, read), failure -> {
                 LogReads.unavailable(partition, failure);
                 end();
             });
@@ -234,9 +268,12 @@ final class TailReader {
         }
     }
 
-    private Future<Pass> decode(Position at, Read.Result result) {
+    private Future<Pass> decode(Position at, Read.Result result, Supplier<ByteBuffer> copy) {
         List<Read.AbortedTransaction> aborted = Objects.requireNonNullElse(result.aborted(), List.of());
-        Supplier<ByteBuffer> copy = LogReads.copyOnce(result.records());
+        if (!topic.hasViews()) {
+            Supplier<Pass> skip = () -> new Pass(new Excerpt(at, aborted, copy.get()).end(), Map.of(), Map.of(), Map.of());
+            return TailHome.isSmall(result.records()) ? TailHome.inline(skip) : home.unpack(skip, result.records().sizeBytes());
+        }
         Supplier<SharedDecoder> decoder = () -> new SharedDecoder(partition, topic.interests(), at, CHUNK, aborted);
         try {
             Pass pass = TailHome.isSmall(result.records()) ? decoder.get().decodeIfCheap(copy.get()) : null;
@@ -250,14 +287,14 @@ final class TailReader {
                 () -> decoder.get().decode(copy.get()), result.records().sizeBytes()));
     }
 
-    private void unpacked(Position at, Pass pass, FollowedTopic.Version version) {
+    private void unpacked(Position at, Pass pass, FollowedTopic.Version version, Supplier<KeyedExcerpt> read) {
         if (pass.next().offset() <= at.offset()) {
             // The read has made no progress. Close, so that the subscribers fall back to their own reads, which back
             // off.
             end();
             return;
         }
-        handOut(pass, version);
+        handOut(pass, version, read);
         home.inNextRound(this::served);
     }
 
@@ -281,6 +318,8 @@ final class TailReader {
             closed = true;
             all = List.copyOf(tails);
             tails.clear();
+            taps.forEach(TopicTap.Listener::onDetached);
+            taps.clear();
         }
         topic.readers().remove(partition);
         boolean isDeleted = !exists.test(partition.topicId());

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The node's {@link TailReader}s: one for each partition that has caught-up subscribers, on any event loop.
+ * The node's {@link TailReader}s: one for each partition that has caught-up subscribers or tables.
  * Thread-safe.
  */
 public final class TailReaders {
@@ -38,12 +38,12 @@ public final class TailReaders {
     /** Returns the node's state of a topic. Each call needs a matching {@link #release}. */
     synchronized FollowedTopic acquire(Uuid topicId) {
         FollowedTopic topic = topics.computeIfAbsent(topicId, id -> new FollowedTopic());
-        topic.loops++;
+        topic.users++;
         return topic;
     }
 
     synchronized void release(Uuid topicId) {
-        topics.computeIfPresent(topicId, (id, topic) -> --topic.loops == 0 ? null : topic);
+        topics.computeIfPresent(topicId, (id, topic) -> --topic.users == 0 ? null : topic);
     }
 
     /**

@@ -4,6 +4,7 @@ package io.tailrace.gateway.log;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.wire.BacklogDecoder;
 import io.tailrace.gateway.wire.KeyIndex;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -31,6 +32,15 @@ public sealed interface WantedKeys permits WantedKeys.Listed, Backlog.Group, Fol
                 bytes += ENTRY_BYTES + entry.text().remaining();
             }
             return bytes;
+        }
+
+        /** Returns these keys, or all records if the keys are too many to list. */
+        public static WantedKeys of(Collection<KeyIndex.Entry> keys) {
+            if (keys.size() > MAX_BYTES / ENTRY_BYTES) {
+                return ALL;
+            }
+            Listed listed = new Listed(List.copyOf(keys));
+            return listed.sizeBytes() > MAX_BYTES ? ALL : listed;
         }
 
         /** Returns the keys of all readers of a group. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A set of keys and prefixes with four bytes for each. It can seem to contain other keys, so whoever gets the records must test them.
  *
- * @param id if not 0, a receiver caches the set, and later requests may carry only its {@link #reference}
+ * @param id 0, except from a table of 0.6.0. The receiver caches such a set, and later requests carry only its id
  * @param hashes ascending 32-bit FNV-1a hashes; those of whole keys are inverted
  * @param prefixLengths ascending
  */
@@ -19,15 +19,14 @@ public record KeyHashes(long id, ByteBuffer hashes, List<Integer> prefixLengths)
     private static final int FNV_BASIS = 0x811c9dc5;
     private static final int FNV_PRIME = 0x01000193;
 
-    public static KeyHashes of(long id, Collection<ByteBuffer> keys, Collection<ByteBuffer> prefixes) {
+    public static KeyHashes of( Collection<ByteBuffer> keys, Collection<ByteBuffer> prefixes) {
         ByteBuffer hashes = ByteBuffer.allocate(Integer.BYTES * (keys.size() + prefixes.size()));
         IntStream.concat(
                         keys.stream().mapToInt(it -> ~hash(FNV_BASIS, it, 0, it.remaining())),
                         prefixes.stream().mapToInt(it -> hash(FNV_BASIS, it, 0, it.remaining())))
                 .sorted()
                 .forEach(hashes::putInt);
-        return new KeyHashes(
-                id,
+        return new KeyHashes(0,
                 hashes.flip(),
                 prefixes.stream().map(ByteBuffer::remaining).distinct().sorted().toList());
     }
@@ -40,10 +39,6 @@ public record KeyHashes(long id, ByteBuffer hashes, List<Integer> prefixLengths)
             }
         }
         return sets.isEmpty();
-    }
-
-    KeyHashes reference() {
-        return new KeyHashes(id, ByteBuffer.allocate(0), List.of());
     }
 
     boolean isReference() {

@@ -73,7 +73,7 @@ final class LatestSearch {
         this.from = call.from();
         this.until = call.until();
         this.missingKeys = new HashSet<>(call.keys());
-        this.selected = hasTerms() ? List.of(KeyHashes.of(0, call.keys(), call.prefixes())) : List.of();
+        this.selected = hasTerms() ? List.of(KeyHashes.of( call.keys(), call.prefixes())) : List.of();
     }
 
     Future<Latest> run() {

@@ -72,7 +72,7 @@ public sealed interface LookupCall {
      * @param keys selects the records that any of these may contain; empty for all
      * @param maxBytes the last record may exceed this limit
      * @param waitMs how long a reader waits for a selected record
-     * @param reader identifies a caller that follows the end of the log, or is 0. The request ends the wait of that caller's previous one
+     * @param reader 0, except from a table of 0.6.0 that follows the end of the log. The request ends the wait of that table's previous one
      */
     record Select(
             PartitionKey partition,

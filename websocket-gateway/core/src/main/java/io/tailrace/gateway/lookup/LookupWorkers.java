@@ -106,7 +106,7 @@ final class LookupWorkers {
                         new Selected(out.bytes(), walk.next, walk.logStart, walk.logEnd, walk.history, walk.scanned()));
     }
 
-    /** Reads until it has a selected record. So it holds no records while it waits, and needs no turn. */
+    /** Serves a table of 0.6.0. It reads until it has a selected record, so it holds no records while it waits, and needs no turn. */
     private Future<Void> follow(Lane lane, LogWalk walk, SelectedRecords out, int readBytes, long deadlineMs) {
         return walk.step(deadlineMs, readBytes).compose(read -> {
             if (walk.isOver() || out.sizeBytes() > 0 || (walk.isAtLogEnd() && SteadyClock.nowMs() >= deadlineMs)) {

@@ -18,7 +18,6 @@ import io.tailrace.gateway.lookup.LookupCall.Hits;
 import io.tailrace.gateway.lookup.LookupCall.Latest;
 import io.tailrace.gateway.lookup.LookupCall.Select;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
-import io.tailrace.gateway.lookup.LookupCall.UnknownKeys;
 import io.tailrace.log.keys.KeyQuery;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -56,7 +55,7 @@ public final class Lookups implements KeyLookups {
     private final LookupPeers peers;
     private final ReplicaIndexes indexes;
     private final LookupWorkers workers;
-    private final KeyHashesCache keySets;
+
     private final LookupServer server;
     private final Map<PartitionKey, String> remoteProblems = new ConcurrentHashMap<>();
 
@@ -67,7 +66,7 @@ public final class Lookups implements KeyLookups {
         this.peers = deps.peers;
         this.indexes = new ReplicaIndexes(vertx, deps, context);
         this.workers = new LookupWorkers(vertx, deps, indexes, lanes, memory.account(MemoryUse.KEY_SEARCHES));
-        this.keySets = new KeyHashesCache(memory.account(MemoryUse.KEY_SETS));
+        KeyHashesCache keySets = new KeyHashesCache(memory.account(MemoryUse.KEY_SETS));
         this.server = new LookupServer(
                 context, deps.indexes, indexes, workers, keySets, memory.account(MemoryUse.PEER_LOOKUPS));
     }
@@ -125,10 +124,7 @@ public final class Lookups implements KeyLookups {
                 leader,
                 partition,
                 () -> workers.select(call),
-                () -> ask(leader, partition, call.with(keySets.abbreviate(leader, call.keys())), call.waitMs())
-                        .compose(reply -> reply instanceof UnknownKeys
-                                ? ask(leader, partition, call, call.waitMs())
-                                : Future.succeededFuture(reply))
+                () -> ask(leader, partition, call, call.waitMs())
                         .map(Selected.class::cast),
                 () -> select(call));
     }

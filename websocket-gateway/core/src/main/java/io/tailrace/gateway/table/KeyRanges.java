@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
-import io.tailrace.gateway.lookup.KeyHashes;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.wire.KeyIndex;
 import java.nio.ByteBuffer;
@@ -15,9 +14,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,10 +22,8 @@ import org.jspecify.annotations.Nullable;
  * those of one {@link Kind} in that order. So a range needs no state for each partition.
  */
 final class KeyRanges {
-    /** A range, its entries in three collections, and its hash. */
-    private static final int RANGE_BYTES = 320;
-
-    private static final int MIN_UNCACHED = 64;
+    /** A range, its entries in three collections, and those of the table's feed and of the tail. */
+    private static final int RANGE_BYTES = 480;
 
     /** The range of a filter without keys. Unlike the empty prefix, it has the records without a key. */
     private static final KeyIndex.Entry EVERYTHING = new KeyIndex.Entry(ByteBuffer.allocate(0), false);
@@ -65,13 +60,6 @@ final class KeyRanges {
     private final Map<Kind, Long> servedUpTo = new EnumMap<>(Kind.class);
     private long last;
 
-    /** The hashes of the ranges up to {@link #cachedUpTo}, which leaders cache. Newer ranges travel with each read. */
-    private List<KeyHashes> cached = List.of();
-
-    private long cachedUpTo;
-    private int changesSinceCached;
-    private @Nullable List<KeyHashes> hashes;
-
     KeyRanges(Rows rows) {
         this.rows = rows;
     }
@@ -98,7 +86,7 @@ final class KeyRanges {
         for (KeyIndex.Entry entry : entries(filter)) {
             KeyRange range = byKey.computeIfAbsent(entry, first -> new KeyRange(entry, ++last));
             if (of(range.kind()).put(range.number, range) == null) {
-                onChange(RANGE_BYTES + entry.text().remaining());
+                rows.charge(RANGE_BYTES + entry.text().remaining());
             }
             range.readers++;
             unused.remove(range);
@@ -125,16 +113,8 @@ final class KeyRanges {
         KeyRange range = unused.removeFirst();
         byKey.remove(range.entry);
         of(range.kind()).remove(range.number);
-        onChange(-RANGE_BYTES - range.entry.text().remaining());
-        // A removed key may be a busy one, so it must not stay among the cached hashes.
-        changesSinceCached += range.number <= cachedUpTo ? maxUncached() : 0;
+        rows.charge(-RANGE_BYTES - range.entry.text().remaining());
         return range;
-    }
-
-    private void onChange(long heapBytes) {
-        rows.charge(heapBytes);
-        changesSinceCached++;
-        hashes = null;
     }
 
     NavigableMap<Long, KeyRange> of(Kind kind) {
@@ -179,34 +159,4 @@ final class KeyRanges {
         return whole != null && test.test(whole);
     }
 
-    /** Returns the selection of keys for a read. */
-    List<KeyHashes> hashes() {
-        if (byKey.get(EVERYTHING) != null) {
-            return List.of();
-        }
-        if (hashes == null) {
-            if (changesSinceCached > maxUncached()) {
-                cached = isEmpty()
-                        ? List.of()
-                        : List.of(hashesAfter(0, ThreadLocalRandom.current().nextLong() | 1));
-                cachedUpTo = last;
-                changesSinceCached = 0;
-            }
-            hashes = Stream.concat(cached.stream(), Stream.of(hashesAfter(cachedUpTo, 0)))
-                    .toList();
-        }
-        return hashes;
-    }
-
-    /** The square root balances the bytes that each read carries against those of sending all hashes again. */
-    private int maxUncached() {
-        return Math.max(MIN_UNCACHED, (int) Math.sqrt(keys.size() + prefixes.size()));
-    }
-
-    private KeyHashes hashesAfter(long number, long id) {
-        return KeyHashes.of(
-                id,
-                originals(keys.tailMap(number, false).values()),
-                originals(prefixes.tailMap(number, false).values()));
-    }
 }

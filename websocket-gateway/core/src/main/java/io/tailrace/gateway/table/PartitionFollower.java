@@ -3,39 +3,52 @@ package io.tailrace.gateway.table;
 
 import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.gateway.log.KeyedExcerpt;
+import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.Latest;
 import io.tailrace.gateway.lookup.LookupCall.Select;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
-import io.tailrace.gateway.lookup.PackedOffsets;
 import io.tailrace.gateway.lookup.ValueFilter;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.BatchScan;
 import io.tailrace.gateway.wire.Range;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Follows the end of one partition for a table, with one read at a time. Belongs to its {@link TableLane}. */
+/**
+ * Applies the reads of a partition's tail to a table. Like a subscription, it reads on its own while the tail does not
+ * continue at its position or lacks its keys. Only those reads bring errors. Belongs to its {@link TableLane}.
+ */
 final class PartitionFollower {
+
     private static final Logger LOG = LoggerFactory.getLogger(PartitionFollower.class);
 
     static final int CATCH_UP_BYTES = 256 * 1024;
 
-    /** Reads at the end of the log are small, because all partitions have one in flight. */
-    private static final int WAITING_BYTES = 16 * 1024;
+    /** A read is applied only until the table has grown by this much, because its batches may expand a thousandfold. */
+    private static final int MAX_GROWTH_BYTES = 1 << 20;
 
-    /** Retention does not end a waiting read, so this is also how long a deleted row can stay. */
-    private static final long WAIT_MS = 1_000;
+    /** The interval of checks, and so also how long a row can stay after retention has deleted it. */
+    private static final long CHECK_MS = 1_000;
+
+    /** How long the tail may take to bring records that are known to exist. */
+    private static final long TAIL_TIMEOUT_MS = 500;
 
     private static final long PACE_MS = 2;
     static final long RETRY_MS = 200;
@@ -46,41 +59,32 @@ final class PartitionFollower {
     /** The interval of audits that only free the memory of expired tombstones. */
     private static final long IDLE_AUDIT_MS = 30_000;
 
-    private static final long UNKNOWN = Long.MAX_VALUE;
-
     private final TableLane lane;
     private final TableHost host;
+    private final TableFeed feed;
     private final PartitionKey partition;
     private final PartitionRows rows;
     private final Map<KeyRanges.Kind, PartitionLoader> loaders = new EnumMap<>(KeyRanges.Kind.class);
-    private final long id = ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
+    private final Freshness freshness = new Freshness(SteadyClock.nowMs());
 
-    /** The number of the current read. The result of an earlier one is ignored. */
-    private long reads;
+    /** Null while the follower is outside the tail. */
+    private @Nullable TailInbox inbox;
 
-    /** The offset that the running sync waits for. */
-    private long syncEnd = UNKNOWN;
+    /** The keys that every read from the position on must have, because their past may already be loading. */
+    private TableFeed.Keys selected = TableFeed.Keys.NONE;
 
-    private long syncs;
-
-    /** The end of the log at {@link #markMs}. When the table reaches it, it has all that was written before that time. */
-    private long markEnd = UNKNOWN;
-
-    private long markMs;
-    private long currentAsOfMs = SteadyClock.nowMs();
-    private long answeredMs = currentAsOfMs;
-    private long auditedMs = currentAsOfMs;
+    private long auditedMs = SteadyClock.nowMs();
     private boolean hasBegun;
-    private boolean isWaiting;
-    private boolean isAtEnd;
-    private boolean isQueued;
+    private boolean mustRead = true;
+    private boolean isReading;
+    private boolean isBusy;
     private boolean isFailing;
-    private boolean isOffline;
     private boolean auditsNext;
 
     PartitionFollower(TableLane lane, TableHost host, PartitionKey partition, PartitionRows rows) {
         this.lane = lane;
         this.host = host;
+        this.feed = host.feed();
         this.partition = partition;
         this.rows = rows;
         for (KeyRanges.Kind kind : KeyRanges.Kind.values()) {
@@ -93,92 +97,142 @@ final class PartitionFollower {
     }
 
     void beginSync() {
-        syncs++;
-        syncEnd = UNKNOWN;
-        hurry();
+        freshness.beginSync();
     }
 
-    /** Replaces a waiting read if the table needs the position to advance. Records of other keys would not end its wait. */
-    void hurry() {
-        if (isWaiting && isUrgent()) {
-            read();
-        }
+    boolean isSynced() {
+        return freshness.isOffline() || freshness.isSynced();
     }
 
-    private boolean isUrgent() {
-        return rows.position().offset() < syncEnd || rows.awaitsRead() || rows.isInDoubt();
+    boolean isPartial() {
+        return freshness.isOffline() || rows.isOverdue();
+    }
+
+    /** Returns a time before which the table has all committed records. Each check renews it. Any thread may call this. */
+    long currentAsOfMs() {
+        return freshness.currentAsOfMs();
     }
 
     /** Returns the last range of a kind for which readers need not wait. */
     long settledUpTo(KeyRanges.Kind kind, long nowMs) {
-        return isOffline
-                ? Long.MAX_VALUE
-                : Objects.requireNonNull(loaders.get(kind)).settledUpTo(nowMs);
-    }
-
-    boolean isSynced() {
-        return isOffline || rows.position().offset() >= syncEnd;
-    }
-
-    boolean isPartial() {
-        return isOffline || rows.isOverdue();
+        return freshness.isOffline() ? Long.MAX_VALUE : Objects.requireNonNull(loaders.get(kind)).settledUpTo(nowMs);
     }
 
     void tick(long nowMs) {
-        // A slow read of old records is no failure: they may come from the remote store.
-        if ((isFailing || (isAtEnd && !isQueued)) && nowMs - answeredMs > OFFLINE_MS) {
-            isOffline = true;
-            markEnd = UNKNOWN;
+        freshness.tick(nowMs);
+    }
+
+    /** Brings the next check forward if a load or an audit waits for the end of the log. */
+    void hurry() {
+        if (rows.awaitsRead() || (rows.isInDoubt() && !rows.isAuditing())) {
+            freshness.requestCheck();
+            feed.scheduleRound();
         }
     }
 
-    void read() {
+    boolean needsCheck() {
+        return freshness.needsCheck();
+    }
+
+    /** Returns true if the caller must look up the partition's offsets now, and pass them to {@link #onChecked}. */
+    boolean beginCheck(long nowMs) {
+        return freshness.beginCheck(nowMs);
+    }
+
+    /** @param range null if the partition is unavailable */
+    void onChecked(@Nullable Range range) {
+        if (range == null || host.isClosed()) {
+            freshness.onCheckFailed();
+            return;
+        }
+        if (!hasBegun) {
+            hasBegun = true;
+            rows.begin(range.from(), range.until());
+        }
+        mustRead |= !freshness.onChecked(range.until(), SteadyClock.nowMs());
+        advance(rows.position(), range.from(), LogHistory.EMPTY);
+        load();
+        step();
+    }
+
+    /** Returns true while the tail owes records or progress. The follower reads on its own if that takes too long. */
+    boolean awaitTail(long nowMs) {
+        if (mustRead || !freshness.isBehind()) {
+            return false;
+        }
+        if (!isBusy && !hasWork() && freshness.stalledMs(nowMs) > TAIL_TIMEOUT_MS) {
+            mustRead = true;
+            lane.execute(this::step);
+        }
+        return true;
+    }
+
+    /** Starts or continues to load the past of the table's ranges. */
+    void load() {
+        if (!hasBegun || host.isClosed()) {
+            return;
+        }
+        // An idle partition has no read that would bring the new keys. After a sync, no read without them is likely.
+        TableFeed.Keys keys = feed.keys();
+        if (!isReading && !keys.equals(selected) && (freshness.isSynced() || keys.version() == selected.version())) {
+            selected = keys;
+            advance(rows.position(), rows.logStart(), LogHistory.EMPTY);
+        }
+        loaders.values().forEach(PartitionLoader::advance);
+    }
+
+    private boolean hasWork() {
+        return mustRead || (inbox != null && (!inbox.isEmpty() || inbox.isDetached()));
+    }
+
+    /** Applies one read of the tail, reads once, or continues the audit. */
+    private void step() {
+        if (isBusy || host.isClosed() || !(hasWork() || rows.isAuditing())) {
+            return;
+        }
+        isBusy = true;
+        if (lane.isOverLimit()) {
+            lane.after(PACE_MS, this::resume);
+            return;
+        }
+        auditsNext = rows.isAuditing() && !(auditsNext && hasWork());
+        Future<Void> work = auditsNext || mustRead
+                ? lane.catchUps().run(auditsNext ? this::audit : this::read)
+                : host.whileOpen(() -> Future.succeededFuture(inbox), this::applyNext);
+        work.onComplete(this::onStep);
+    }
+
+    private void resume() {
+        isBusy = false;
+        step();
+    }
+
+    private void onStep(AsyncResult<Void> step) {
+        isReading = false;
         if (host.isClosed()) {
             return;
-        }
-        long number = ++reads;
-        isWaiting = false;
-        if (lane.isOverLimit()) {
-            lane.after(PACE_MS, this::read);
-            return;
-        }
-        auditsNext = rows.isAuditing() && !auditsNext;
-        Future<Void> read;
-        if (!hasBegun) {
-            read = begin();
-        } else if (isAtEnd && !auditsNext) {
-            isWaiting = !isUrgent() && !rows.isAuditing();
-            read = follow(isWaiting ? WAIT_MS : 0, WAITING_BYTES);
-        } else {
-            isQueued = true;
-            read = lane.catchUps().run(() -> auditsNext ? audit() : follow(0, CATCH_UP_BYTES));
-        }
-        read.onComplete(result -> {
-            if (number == reads && !host.isClosed()) {
-                readAgain(result);
-            }
-        });
-    }
-
-    private void readAgain(AsyncResult<Void> read) {
-        isWaiting = false;
-        isQueued = false;
-        if (read.succeeded()) {
-            answeredMs = SteadyClock.nowMs();
-            loaders.values().forEach(PartitionLoader::advance);
-        } else if (read.cause() instanceof OffsetOutOfRangeException) {
+        } else if (step.cause() instanceof OffsetOutOfRangeException) {
             // The log was truncated. The pause keeps a log that always says so from causing a busy loop.
+            freshness.onRead(false, SteadyClock.nowMs());
             lane.after(RETRY_MS, () -> lane.rebuild(host));
             return;
-        } else if (!isFailing) {
-            logFailure(read.cause());
+        } else if (step.failed() && !isFailing) {
+            logFailure(step.cause());
         }
-        isFailing = read.failed();
+        isFailing = step.failed();
+        if (!auditsNext) {
+            mustRead |= isFailing;
+            freshness.onRead(!isFailing, SteadyClock.nowMs());
+        }
+        load();
+        hurry();
         host.onProgress();
-        if (isFailing || isAtEnd) {
-            lane.after(isFailing ? RETRY_MS : PACE_MS, this::read);
+        if (isFailing) {
+            lane.after(RETRY_MS, this::resume);
+        } else if (hasWork() || rows.isAuditing()) {
+            lane.execute(this::resume);
         } else {
-            read();
+            isBusy = false;
         }
     }
 
@@ -189,73 +243,131 @@ final class PartitionFollower {
                 .log("{}: a read for a table failed, and is retried", partition.topicPartition());
     }
 
-    private Future<Void> begin() {
+    private void applyNext(TailInbox reads) {
+        KeyedExcerpt read = reads.poll();
+        if (read == null) {
+            leaveTail();
+            return;
+        }
+        Position at = rows.position();
+        Position from = read.excerpt().from();
+        Position end = read.excerpt().end();
+        boolean hasEpoch = at.leaderEpoch() != Position.NO_EPOCH;
+        if (end.offset() <= at.offset()) {
+            mustRead = hasEpoch && end.leaderEpoch() > at.leaderEpoch(); // the log was truncated
+            return;
+        }
+        // The log has confirmed only the tail's position. But an epoch has one history.
+        boolean continues = from.equals(at) || (from.offset() <= at.offset() && (!hasEpoch || end.leaderEpoch() == at.leaderEpoch()));
+        if (!continues || read.keysVersion() < selected.version()) {
+            mustRead = true;
+            return;
+        }
+        TableFeed.Keys keys = feed.keys();
+        selected = read.keysVersion() >= keys.version() ? keys : selected;
+        apply(read);
+        mustRead = rows.position().offset() < end.offset();
+    }
+
+    private Future<Void> read() {
+        isReading = true;
+        selected = feed.keys();
+        Position at = rows.position();
+        Read read = LogReads.read(partition, at, new ReadGate(1), 0, CATCH_UP_BYTES);
+        record Copied(Read.Result result, KeyedExcerpt read) {}
         return host.whileOpen(
-                () -> LogReads.ranges(lane.logs(), host.topic(), List.of(partition.partition())), ranges -> {
-                    Range range = ranges.stream().findFirst().orElseThrow(Errors.LEADER_NOT_AVAILABLE::exception);
-                    rows.begin(range.from(), range.until());
-                    hasBegun = true;
-                });
+                        () -> lane.logs().readKeys(partition, read, feed.listedKeys()).map(found -> new Copied(
+                                found.result(), found.excerpt(at, LogReads.copyAndRelease(found.result().records())))),
+                        copied -> applyOwn(copied.result, copied.read))
+                .onFailure(failure -> LogReads.reportDamage(lane.logs(), partition, at, failure));
+    }
+
+    private void applyOwn(Read.Result result, KeyedExcerpt read) {
+        long from = rows.position().offset();
+        long start = result.logStartOffset();
+        if (result.error() == Errors.OFFSET_OUT_OF_RANGE && start > from) {
+            freshness.noteEnd(new LogEnd.AtLeast(start));
+            advance(Position.at(start), start, LogHistory.EMPTY);
+            return;
+        }
+        (result.diverging() == null ? result.error() : Errors.OFFSET_OUT_OF_RANGE).maybeThrow();
+        long end = read.logEnd().offset();
+        apply(read);
+        if (read.excerpt().sizeBytes() == 0 && from < end) { // compaction has removed the rest
+            advance(Position.at(end), start, LogHistory.EMPTY.incompleteBelow(end));
+        }
+        if (rows.position().offset() < end) {
+            leaveTail();
+        } else if (inbox == null) {
+            inbox = new TailInbox(lane.unappliedReads(), () -> lane.execute(this::step));
+            mustRead = feed.tap().attach(partition, inbox, rows.position()).offset() > rows.position().offset();
+        } else {
+            mustRead = false;
+        }
+    }
+
+    void leaveTail() {
+        TailInbox left = inbox;
+        inbox = null;
+        mustRead = true;
+        if (left != null) {
+            feed.tap().detach(partition, left);
+            left.clear();
+        }
+    }
+
+    private void apply(KeyedExcerpt read) {
+        freshness.noteEnd(read.logEnd());
+        long maxBytes = host.heapBytes() + MAX_GROWTH_BYTES;
+        BatchScan scan = new BatchScan(rows.position());
+        if (!feed.wantsAll()) {
+            scan.restrictTo(key -> host.table().ranges().covers(RowKeys.of(key), any -> true));
+        }
+        try {
+            scan.run(read.excerpt().aborted(), read.excerpt().batches(), record -> {
+                boolean hasRoom = host.heapBytes() < maxBytes;
+                if (hasRoom) {
+                    rows.append(record);
+                }
+                return hasRoom;
+            });
+        } finally {
+            // The log start is left to the checks, because that of a follower can differ from the leader's.
+            advance(scan.position(), rows.logStart(), read.history());
+        }
+    }
+
+    private void advance(Position next, long logStart, LogHistory history) {
+        long nowMs = SteadyClock.nowMs();
+        boolean isLate = freshness.currentAsOfMs() <= host.expiryMs();
+        rows.advance(next, logStart, freshness.end(), history, selected.lastRange(), isLate);
+        if (freshness.moveTo(next.offset(), nowMs)) {
+            long intervalMs = host.table().rows().hidingTombstones() == 0 ? IDLE_AUDIT_MS : CHECK_MS / 2;
+            if (rows.isInDoubt() || nowMs - auditedMs >= intervalMs) {
+                auditedMs = nowMs;
+                rows.startAudit();
+            }
+        }
+    }
+
+    Future<Latest> findLatest(FindLatest call) {
+        return lane.lookups().findLatest(call).map(latest -> {
+            freshness.noteEnd(latest.end());
+            return latest;
+        });
     }
 
     /** Reads records before the position. It fails if the leader has yet to learn that they are committed. */
     Future<Selected> readPast(Select call) {
-        return lane.lookups()
-                .select(call)
-                .compose(read -> read.next().offset() > call.from().offset()
-                        ? Future.succeededFuture(read)
-                        : Future.failedFuture(Errors.OFFSET_NOT_AVAILABLE.exception()));
-    }
-
-    private Future<Void> follow(long waitMs, int maxBytes) {
-        long number = reads;
-        long sync = syncs;
-        long askedMs = SteadyClock.nowMs();
-        Table table = host.table();
-        long lastRange = table.ranges().last();
-        Select call = new Select(
-                partition,
-                rows.position(),
-                Long.MAX_VALUE,
-                PackedOffsets.NONE,
-                table.ranges().hashes(),
-                table.values(),
-                maxBytes,
-                waitMs,
-                id);
-        return host.whileOpen(() -> lane.lookups().select(call), read -> {
-            if (number != reads) {
-                return;
-            }
-            long end = read.end() instanceof LogEnd.Exact(long offset) ? offset : UNKNOWN;
-            rows.append(read, lastRange, currentAsOfMs <= host.expiryMs());
-            isAtEnd = rows.position().offset() >= end;
-            if (sync == syncs) {
-                syncEnd = Math.min(syncEnd, end);
-            }
-            if (markEnd == UNKNOWN || isAtEnd) {
-                markEnd = end;
-                markMs = askedMs;
-            }
-            if (rows.position().offset() >= markEnd) {
-                onCaughtUp(SteadyClock.nowMs());
-            }
+        return lane.lookups().select(call).compose(read -> {
+            freshness.noteEnd(read.end());
+            return read.next().offset() > call.from().offset()
+                    ? Future.succeededFuture(read)
+                    : Future.failedFuture(Errors.OFFSET_NOT_AVAILABLE.exception());
         });
     }
 
-    private void onCaughtUp(long nowMs) {
-        currentAsOfMs = markMs;
-        markEnd = UNKNOWN;
-        isOffline = false;
-        long intervalMs = host.table().rows().hidingTombstones() == 0 ? IDLE_AUDIT_MS : WAIT_MS;
-        if (rows.isInDoubt() || nowMs - auditedMs >= intervalMs) {
-            auditedMs = nowMs;
-            rows.startAudit();
-        }
-    }
-
     private Future<Void> audit() {
-        isQueued = false;
         long[] offsets = rows.nextAudited();
         return offsets.length == 0
                 ? Future.succeededFuture()

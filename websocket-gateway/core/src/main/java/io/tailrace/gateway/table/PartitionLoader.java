@@ -45,7 +45,7 @@ final class PartitionLoader {
         isBusy = call != null;
         if (call instanceof FindLatest find) {
             searches.run(() -> host.whileOpen(
-                            () -> lane.lookups().findLatest(find), latest -> backfill.apply(latest, host.expiryMs())))
+                            () -> follower.findLatest(find), latest -> backfill.apply(latest, host.expiryMs())))
                     .onComplete(this::onResponse);
         } else if (call instanceof Select select) {
             lane.loads()

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
+import org.apache.kafka.common.record.internal.Record;
 
 /**
  * The versions that one partition contributes to a table, in offset order. It applies the reads of the log, and does no I/O.
@@ -109,32 +110,36 @@ final class PartitionRows {
         position = Position.at(Math.max(start, end - 1));
     }
 
+    /** Adds a record of a read at {@link #position}. {@link #advance} must follow. */
+    void append(Record record) {
+        add(record, record.hasValue() && !table.keeps(record), key -> table.ranges().covers(key, any -> true));
+    }
+
     /**
-     * Applies a read at {@link #position}.
+     * Ends a read at {@link #position}, which may have had no records.
      *
-     * @param lastRange the last range that existed when the read began
+     * @param lastRange the last range that this read and all later ones select
      * @param isLate whether the table has been behind for so long that tombstones may have expired
      */
-    void append(Selected read, long lastRange, boolean isLate) {
-        if (read.history().completeFrom() > position.offset()) {
-            resumableAt = read.end();
+    void advance(Position next, long start, LogEnd end, LogHistory read, long lastRange, boolean isLate) {
+        if (read.completeFrom() > position.offset()) {
+            resumableAt = end;
             if (isLate) {
                 doubt();
             }
         }
-        history = history.merge(read.history());
-        add(read, key -> table.ranges().covers(key, any -> true));
-        position = read.next();
+        history = history.merge(read);
+        position = next;
         selectedUpTo = lastRange;
         // An exact end replaces the unknown ones, which an idle log never passes.
-        boolean isAtEnd = read.end().isReachedAt(position.offset());
+        boolean isAtEnd = end.isReachedAt(position.offset());
         if (isAtEnd) {
             resumableAt = LogEnd.ZERO;
             missingUntil = LogEnd.ZERO;
         }
         keys.onRead(isAtEnd);
         prefixes.onRead(isAtEnd);
-        startAt(read.logStart());
+        startAt(start);
         removeMissing();
         prune();
     }
@@ -246,15 +251,17 @@ final class PartitionRows {
 
     /** Adds the records of the wanted keys, unless the table has newer ones. */
     void add(Selected read, Predicate<byte[]> isWanted) {
-        SelectedRecords.forEach(read.records(), (record, isValueOmitted) -> {
-            Version version = new Version(partition, record, isValueOmitted);
+        SelectedRecords.forEach(read.records(), (record, isValueOmitted) -> add(record, isValueOmitted, isWanted));
+    }
+
+    private void add(Record record, boolean isValueOmitted, Predicate<byte[]> isWanted) {
+        Version version = new Version(partition, record, isValueOmitted);
             Version known = version.offset < position.offset() ? rows.get(version.key, partition) : null;
             if (version.offset >= logStart
                     && (known == null || known.offset < version.offset)
                     && isWanted.test(version.key)) {
                 add(version);
-            }
-        });
+        }
     }
 
     private void add(Version version) {

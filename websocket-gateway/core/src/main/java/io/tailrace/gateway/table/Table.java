@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /** The rows of some {@link KeyRanges} of a topic, and the selections of their readers. It does no I/O; {@link TableHost} feeds it. */
@@ -66,6 +67,15 @@ final class Table {
 
     ValueFilter values() {
         return values;
+    }
+
+    /** Returns true if a reader may need the record's value. */
+    boolean keeps(Record record) {
+        try {
+            return source.kept.shows(record);
+        } catch (IllegalStateException schemaUnknown) {
+            return true; // The reader repeats the test, and handles the failure.
+        }
     }
 
     Pruning pruning() {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Readers that come during a sync share the next one.
  */
 final class TableHost {
-    /** The pause after the start of a sync, because each costs two requests for every partition. */
+    /** The pause after the start of a sync, because each looks up the offsets of every partition. */
     private static final long SYNC_INTERVAL_MS = 20;
 
     private static final int MAX_SEARCHES = 16;
@@ -44,6 +44,7 @@ final class TableHost {
     private final TableLane lane;
     private final Table.Source source;
     private final Table table;
+    private final TableFeed feed;
     private final Turns keySearches;
     private final Turns prefixSearches;
     private final Map<Integer, PartitionFollower> followers = new TreeMap<>();
@@ -63,6 +64,7 @@ final class TableHost {
         this.source = source;
         this.topic = topic;
         this.table = table;
+        this.feed = new TableFeed(lane, this, topic.id(), followers.values());
         this.keySearches = lane.newTurns(MAX_SEARCHES);
         this.prefixSearches = lane.newTurns(MAX_SEARCHES);
     }
@@ -77,6 +79,10 @@ final class TableHost {
 
     Table table() {
         return table;
+    }
+
+    TableFeed feed() {
+        return feed;
     }
 
     TopicImage topic() {
@@ -145,7 +151,7 @@ final class TableHost {
                 PartitionFollower follower = new PartitionFollower(
                         lane, this, PartitionKey.of(topic, partition), table.addPartition(partition));
                 followers.put(partition, follower);
-                lane.execute(follower::read);
+                feed.scheduleRound();
             }
         }
     }
@@ -169,6 +175,7 @@ final class TableHost {
 
     void tick(long nowMs) {
         followers.values().forEach(follower -> follower.tick(nowMs));
+        feed.tick();
         updatePartial();
         trimChanges();
         onProgress();
@@ -239,6 +246,7 @@ final class TableHost {
         syncing.addAll(arrived);
         arrived.clear();
         followers.values().forEach(PartitionFollower::beginSync);
+        feed.check();
     }
 
     /** Returns the readers that have not been admitted. */
@@ -255,6 +263,7 @@ final class TableHost {
     /** Frees the table, and returns its readers. */
     List<TableReader> close() {
         isClosed = true;
+        feed.close();
         List<TableReader> readers = readers();
         loading.clear();
         syncing.clear();

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.lookup.Turns;
 import io.tailrace.gateway.memory.GatewayMemory;
@@ -103,6 +106,7 @@ final class TableLane {
     void close() {
         if (wasUsed) {
             execute(reservation::close);
+            execute(() -> hosts.values().forEach(host -> host.feed().close()));
         }
         isClosed = true;
     }
@@ -113,6 +117,14 @@ final class TableLane {
 
     LogShards logs() {
         return deps.logs();
+    }
+
+    TailReaders tails() {
+        return deps.tails();
+    }
+
+    MemoryAccount unappliedReads() {
+        return GatewayMemory.of(context.owner()).plan().account(MemoryUse.TABLE_READS);
     }
 
     Lookups lookups() {

@@ -4,6 +4,7 @@ package io.tailrace.gateway.table;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.session.Partitions;
@@ -21,7 +22,7 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * The live tables of this node. It keeps the rows that its clients have selected, once for all of them. The leaders find
- * these rows in their logs, and send their changes.
+ * these rows in their logs, and the tails bring their changes.
  *
  * <p>The tables are spread over {@link TableLane}s, which share one limit for rows. Thread-safe.
  */
@@ -30,12 +31,12 @@ public final class Tables {
     static final Comparator<TableHost.Usage> EVICTION =
             Comparator.comparing(TableHost.Usage::need).thenComparingLong(it -> -it.bytes());
 
-    /** The readers of a topic's keys spread over a further lane for each this many. Each lane has its own reads. */
+    /** The readers of a topic's keys spread over a further lane for each this many. */
     private static final int READERS_PER_LANE = 4096;
 
     /** The services that tables need from their node. */
     public record Dependencies(
-            LogShards logs, Lookups lookups, MetadataView metadata, ToLongFunction<TopicImage> deleteRetentionMs) {}
+            LogShards logs, TailReaders tails, Lookups lookups, MetadataView metadata, ToLongFunction<TopicImage> deleteRetentionMs) {}
 
     final AtomicLong rowBytes = new AtomicLong();
 

@@ -47,7 +47,7 @@ final class Version {
         this.offset = record.offset();
         this.timestampMs = record.timestamp();
         this.isTombstone = !record.hasValue() && !isValueOmitted;
-        this.stored = record.hasValue() ? copy(record) : null;
+        this.stored = record.hasValue() && !isValueOmitted ? copy(record) : null;
     }
 
     /** Creates a bound for searches {@link #BY_OFFSET}. */

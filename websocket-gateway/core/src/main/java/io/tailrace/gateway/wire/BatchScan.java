@@ -72,7 +72,7 @@ public final class BatchScan {
         exact = needed.exactKeys();
     }
 
-    void restrictTo(Predicate<@Nullable ByteBuffer> needed) {
+    public void restrictTo(Predicate<@Nullable ByteBuffer> needed) {
         keys = needed;
     }
 

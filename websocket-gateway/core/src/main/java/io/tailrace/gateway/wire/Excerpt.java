@@ -23,6 +23,7 @@ public final class Excerpt {
     private final Position end;
     private final List<AbortedTransaction> aborted;
     private final ByteBuffer batches;
+    private final boolean isGapless;
 
     /** The leader epochs of the batches, each by the offset of its first batch. */
     private final NavigableMap<Long, Integer> epochs = new TreeMap<>();
@@ -46,8 +47,10 @@ public final class Excerpt {
         this.batches = batches;
         long next = from.offset();
         int epoch = from.leaderEpoch();
+        boolean hasGap = false;
         for (RecordBatchView batch = new RecordBatchView().over(batches); batch.next(); ) {
             if (batch.nextOffset() > next) {
+                hasGap |= batch.baseOffset() > next || batch.recordCount() < batch.nextOffset() - batch.baseOffset();
                 next = batch.nextOffset();
                 if (batch.partitionLeaderEpoch() != epoch) {
                     epoch = batch.partitionLeaderEpoch();
@@ -56,6 +59,7 @@ public final class Excerpt {
             }
         }
         this.end = new Position(next, epoch);
+        this.isGapless = !hasGap;
     }
 
     public Position from() {
@@ -67,11 +71,16 @@ public final class Excerpt {
         return end;
     }
 
-    List<AbortedTransaction> aborted() {
+    /** Returns true if compaction has removed nothing from these batches, or between them. */
+    public boolean isGapless() {
+        return isGapless;
+    }
+
+    public List<AbortedTransaction> aborted() {
         return aborted;
     }
 
-    ByteBuffer batches() {
+    public ByteBuffer batches() {
         return batches.duplicate();
     }
 

@@ -14,6 +14,7 @@ import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.log.keys.KeyQuery;
 import io.vertx.core.Vertx;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -107,19 +108,24 @@ final class LookupsTest {
     }
 
     @Test
-    void aReadSendsItsKeysAgainIfTheLeaderHasForgottenThem() {
-        cluster = new OnePartition(vertx, dir, 100);
+    void aTableOfTheLastReleaseSendsItsKeysOnlyIfTheLeaderLacksThem() {
+        cluster = new OnePartition(vertx, dir, 1 << 20);
         List.of("a", "ab", "b", "bc").forEach(key -> cluster.append(key, "v"));
-        KeyHashes keys = KeyHashes.of(5, List.of(UTF_8.encode("a")), List.of(UTF_8.encode("b")));
-        Select call =
-                new Select(KEY, Position.at(0), 4, PackedOffsets.NONE, List.of(keys), ValueFilter.ALL, 1_000, 0, 0);
-        for (int i = 0; i < 2; i++) {
+        KeyHashes keys = KeyHashes.of(List.of(UTF_8.encode("a")), List.of(UTF_8.encode("b")));
+        KeyHashes reference = new KeyHashes(5, ByteBuffer.allocate(0), List.of());
+
+        assertThat(follow(reference)).isInstanceOf(LookupCall.UnknownKeys.class);
+        for (KeyHashes sent : List.of(new KeyHashes(5, keys.hashes(), keys.prefixLengths()), reference)) {
             List<Long> offsets = new ArrayList<>();
             SelectedRecords.forEach(
-                    cluster.node(3).lookups.select(call).await().records(),
-                    (record, omitted) -> offsets.add(record.offset()));
+                    ((LookupCall.Selected) follow(sent)).records(), (record, omitted) -> offsets.add(record.offset()));
             assertThat(offsets).containsExactly(0L, 2L, 3L);
         }
+    }
+
+    private LookupCall follow(KeyHashes keys) {
+        Select call = new Select(KEY, Position.at(0), Long.MAX_VALUE, PackedOffsets.NONE, List.of(keys), ValueFilter.ALL, 1_000, 1_000, -7);
+        return cluster.node(3).ask(1, call, 0, image -> false).await();
     }
 
     @Test

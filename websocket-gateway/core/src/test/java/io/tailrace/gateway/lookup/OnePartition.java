@@ -9,6 +9,7 @@ import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReleaseRead;
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -16,14 +17,28 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.log.KeyedResult;
+import io.tailrace.gateway.log.Later;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.ReadLink;
+import io.tailrace.gateway.log.ReadMessages;
+import io.tailrace.gateway.log.ReadServer;
+import io.tailrace.gateway.log.RecentReads;
+import io.tailrace.gateway.log.TailReaders;
+import io.tailrace.gateway.log.Tails;
+import io.tailrace.gateway.log.WantedKeys;
+import io.tailrace.gateway.log.Workers;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
+import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.log.LogConfig;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
 import io.tailrace.log.disk.RealDisk;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.WorkerExecutor;
 import io.vertx.core.internal.VertxInternal;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,7 +61,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
-/** A cluster with one partition, whose log has a batch for each record. Each node has real indexes and look-ups. */
+/** A cluster with one partition, whose log has a batch for each record. Each node has real indexes, look-ups, tails and links. */
 public final class OnePartition implements MetadataView {
     public static final PartitionKey KEY = new PartitionKey(Uuid.ONE_UUID, "t", 0);
 
@@ -88,7 +103,7 @@ public final class OnePartition implements MetadataView {
         append(key, "1");
     }
 
-    synchronized void compact(long offset) {
+    public synchronized void compact(long offset) {
         records.remove(offset);
     }
 
@@ -102,6 +117,11 @@ public final class OnePartition implements MetadataView {
     private synchronized ListOffsets.Result locate(ListOffsets.Part part) {
         return new ListOffsets.Result(
                 Errors.NONE, -1, part.timestamp() == ListOffsetsRequest.LATEST_TIMESTAMP ? end : 0, logEpoch);
+    }
+
+    private synchronized boolean waits(Read read) {
+        Read.Part part = read.parts().getFirst();
+        return SteadyClock.nowMs() < read.deadlineMs() && part.fetchOffset() == end && read(part).diverging() == null;
     }
 
     private synchronized Read.Result read(Read.Part part) {
@@ -156,7 +176,16 @@ public final class OnePartition implements MetadataView {
         /** The bytes of the records that have come from other nodes. */
         public final AtomicLong receivedBytes = new AtomicLong();
 
+        public final TailReaders tails = new TailReaders(1, topic -> true);
+
+        /** The reads of this node that have not waited for records. */
+        public final AtomicLong ownReads = new AtomicLong();
+
         final KeyIndexes indexes;
+        public final Later loop = Later.on(((VertxInternal) vertx).createEventLoopContext());
+        public final Tails subscribers;
+        private final ReadServer reads;
+        private final Map<Integer, ReadLink> links = new ConcurrentHashMap<>();
         private final int id;
 
         private Node(int id) {
@@ -171,6 +200,31 @@ public final class OnePartition implements MetadataView {
                     new Lookups.Dependencies(id, OnePartition.this, this, indexes, null, this),
                     2,
                     new MemoryPlan(8 * lookupBytes));
+            GatewayMemory memory = GatewayMemory.of(vertx);
+            WorkerExecutor workers = new Workers(vertx.createSharedWorkerExecutor("reads", 1));
+            RecentReads recent = new RecentReads(any -> LogConfig.DEFAULT, MemoryAccount.fixed(0));
+            this.reads = new ReadServer(this, recent, OnePartition.this, workers, loop, memory.plan());
+            this.subscribers = new Tails(tails, this, workers, loop, memory);
+        }
+
+        @Override
+        public Future<KeyedResult> readKeys(PartitionKey partition, Read read, WantedKeys keys) {
+            ownReads.addAndGet(read.deadlineMs() == 0 ? 1 : 0);
+            Promise<KeyedResult> found = ((VertxInternal) vertx).promise();
+            links.computeIfAbsent(KEY.in(image()).orElseThrow().leader(), this::linkTo)
+                    .read(read, keys)
+                    .onSuccess(it -> receivedBytes.addAndGet(it.result().records().sizeBytes()))
+                    .onComplete(found);
+            return found.future();
+        }
+
+        private ReadLink linkTo(int leader) {
+            return new ReadLink(id, loop, request -> {
+                Promise<ReadMessages.Response> response = ((VertxInternal) vertx).promise();
+                Node other = node(leader);
+                other.loop.execute(() -> other.reads.serve(request).onComplete(response));
+                return response.future();
+            });
         }
 
         @Override
@@ -189,7 +243,7 @@ public final class OnePartition implements MetadataView {
             if (isDown) {
                 return Future.failedFuture(Errors.NOT_LEADER_OR_FOLLOWER.exception());
             }
-            if (stalled.contains(id)) {
+            if (stalled.contains(id) || (request instanceof Read read && waits(read))) {
                 return vertx.timer(10).compose(due -> askOwn(partition, request));
             }
             return Future.succeededFuture((R)

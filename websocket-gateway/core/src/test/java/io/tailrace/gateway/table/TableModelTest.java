@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.log.LogHistory;
-import io.tailrace.gateway.lookup.KeyHashes;
 import io.tailrace.gateway.lookup.LookupCall;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
 import io.tailrace.gateway.lookup.LookupCall.Latest;
@@ -41,6 +40,7 @@ import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -282,7 +282,7 @@ final class TableModelTest {
         }
 
         /** Answers as a leader does, for a few offsets at a time. */
-        private Selected select(int partition, long from, Predicate<Stored> isSelected) {
+        private Selected select(int partition, long from, Predicate<Stored> isSelected, Predicate<Record> isWhole) {
             long until = Math.min(ends[partition], Math.max(from, starts[partition]) + 3);
             SelectedRecords out = new SelectedRecords();
             between(partition, from, until).stream().filter(isSelected).forEach(it -> MemoryRecords.withRecords(
@@ -291,7 +291,7 @@ final class TableModelTest {
                             0,
                             new SimpleRecord(it.timestampMs, bytes(it.key), bytes(it.value)))
                     .records()
-                    .forEach(record -> out.add(record, kept.shows(record))));
+                    .forEach(record -> out.add(record, isWhole.test(record))));
             return new Selected(
                     out.bytes(),
                     new Position(until, 0),
@@ -302,7 +302,7 @@ final class TableModelTest {
         }
 
         private Selected select(int partition, long[] offsets) {
-            return select(partition, offsets[0], it -> Arrays.binarySearch(offsets, it.offset) >= 0);
+            return select(partition, offsets[0], it -> Arrays.binarySearch(offsets, it.offset) >= 0, kept::shows);
         }
 
         /** Searches all of the range, or only its start or its end. */
@@ -352,8 +352,11 @@ final class TableModelTest {
             Selected read = select(
                     partition,
                     rows.position().offset(),
-                    it -> KeyHashes.selects(table.ranges().hashes(), it.key == null ? null : UTF_8.encode(it.key)));
-            return () -> rows.append(read, lastRange, true);
+                    it -> table.ranges().covers(RowKeys.of(it.key == null ? null : UTF_8.encode(it.key)), any -> true), any -> true);
+            return () -> {
+                SelectedRecords.forEach(read.records(), (record, isValueOmitted) -> rows.append(record));
+                rows.advance(read.next(), read.logStart(), read.end(), read.history(), lastRange, true);
+            };
         }
 
         void read(int partition) {

@@ -43,7 +43,7 @@ final class TablesTest {
 
     private Tables newTables(long maxBytes) {
         return new Tables(
-                vertx, new Tables.Dependencies(gateway, gateway.lookups, log, topic -> Long.MAX_VALUE), 2, maxBytes);
+                vertx, new Tables.Dependencies(gateway, gateway.tails, gateway.lookups, log, topic -> Long.MAX_VALUE), 2, maxBytes);
     }
 
     @AfterEach
