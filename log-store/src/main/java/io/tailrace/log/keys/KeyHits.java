@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param from the first offset of that part
  * @param until the offset after its last one
- * @param offsets ascending. Every record of the keys in that part is at one of them. An offset can also be that of a
+ * @param offsets ascending. Every needed record in that part is at one of them. An offset can also be that of a
  *     record which was aborted, deleted or compacted, or whose long key only resembles the query, so the caller must
  *     read and test the records
  */

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.keys;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 
 /** Collects the offsets for one {@link KeyQuery}, and keeps the newest or oldest ones up to its limit. */
 final class Lookup {
@@ -19,6 +23,9 @@ final class Lookup {
 
     private int size;
 
+    /** The last offset of each key, if the query needs no others. It has at most twice the query's limit. */
+    private final Map<ByteBuffer, Long> lastOffsets = new HashMap<>();
+
     Lookup(KeyQuery query) {
         this.query = query;
         this.terms = Term.of(query);
@@ -28,16 +35,40 @@ final class Lookup {
         return terms;
     }
 
+    /** Call it only between runs, because a key's last offset may still rise within one. */
     boolean isFull() {
+        lastOffsets.values().forEach(this::add);
         trim();
         return size == query.limit();
     }
 
-    /** Adds an offset if it is in the query's range, and returns true if it is. */
-    boolean offer(long offset) {
+    /** Adds the offset of a term if the query needs it. Returns false if it is outside the query's range. */
+    boolean offer(byte[] term, int start, int length, long offset) {
         if (offset < query.from() || offset >= query.until()) {
             return false;
         }
+        boolean isWholeKey = length < Term.MAX_BYTES; // several long keys can have one term
+        Predicate<ByteBuffer> isKnown = query.isKnown();
+        if (isWholeKey && isKnown != null && isKnown.test(ByteBuffer.wrap(term, start, length))) {
+            return true;
+        }
+        if (isWholeKey && query.isLastOfKey()) {
+            addLast(ByteBuffer.wrap(Arrays.copyOfRange(term, start, start + length)), offset);
+        } else {
+            add(offset);
+        }
+        return true;
+    }
+
+    private void addLast(ByteBuffer key, long offset) {
+        lastOffsets.merge(key, offset, Math::max);
+        if (lastOffsets.size() / 2 >= query.limit()) {
+            long[] sorted = lastOffsets.values().stream().mapToLong(Long::longValue).sorted().toArray();
+            lastOffsets.values().removeIf(it -> it < sorted[sorted.length - query.limit()]);
+        }
+    }
+
+    private void add(long offset) {
         if (size == offsets.length) {
             trim();
             if (size > offsets.length / 2) {
@@ -45,7 +76,6 @@ final class Lookup {
             }
         }
         offsets[size++] = offset;
-        return true;
     }
 
     private void trim() {
@@ -98,7 +128,7 @@ final class Lookup {
             boolean hasEntry = leaf.next();
             boolean isFirstLeaf = hasEntry && leaf.compareTo(term.bytes(), term.bytes().length, query.from()) <= 0;
             for (; hasEntry && leaf.compareTo(lastTerm, lastTerm.length, query.until()) < 0; hasEntry = leaf.next()) {
-                if (term.matches(leaf.term(), leaf.termLength()) && offer(leaf.offset())) {
+                if (term.matches(leaf.term(), leaf.termLength()) && offer(leaf.term(), 0, leaf.termLength(), leaf.offset())) {
                     found++;
                 }
             }

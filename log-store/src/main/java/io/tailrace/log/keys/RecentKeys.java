@@ -58,7 +58,8 @@ final class RecentKeys {
             int end = rank(last, 0, last.length, query.until(), sorted);
             int count = term.isPrefix() ? end - start : Math.min(end - start, query.limit());
             for (int i = 0; i < count; i++) {
-                lookup.offer(offsets[order[query.newestFirst() ? end - 1 - i : start + i]]);
+                int entry = order[query.newestFirst() ? end - 1 - i : start + i];
+                lookup.offer(terms, starts[entry], starts[entry + 1] - starts[entry], offsets[entry]);
             }
         }
     }

@@ -15,11 +15,13 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers one {@link FindLatest}. It follows the key index from the end of the range backwards, so that the older records
- * of a whole key are not read. What the index cannot answer is scanned forwards. Belongs to one worker context.
+ * of a key are not read. What the index cannot answer is scanned forwards. Belongs to one worker context.
  */
 final class LatestSearch {
     static final long INDEX_WAIT_MS = 30_000;
@@ -43,6 +45,9 @@ final class LatestSearch {
 
     private static final long[] ALL_OFFSETS = {};
 
+    /** Stands for the missing key. No Latin-1 string equals it. */
+    private static final String NO_KEY = "∅";
+
     private final LogShards logs;
     private final KeyLookups indexes;
     private final Turns turns;
@@ -52,8 +57,8 @@ final class LatestSearch {
     private final Set<ByteBuffer> missingKeys;
     private final long deadlineMs = SteadyClock.nowMs() + MAX_MS;
 
-    /** The keys are Latin-1 strings, which are compact, and which the map sorts if their hashes collide. */
-    private final Map<@Nullable String, Long> lastOffsets = new HashMap<>();
+    /** The keys are Latin-1 strings, which are compact, and which the map sorts if their hashes collide. The index reads it too. */
+    private final Map<String, Long> lastOffsets = new ConcurrentHashMap<>();
 
     private LogHistory history = LogHistory.EMPTY;
     private long from;
@@ -62,6 +67,9 @@ final class LatestSearch {
     private long heapBytes;
     private boolean usesIndex;
     private int minHits = 1;
+
+    /** True once the last hit of a key was aborted or compacted, so that an older one may count. */
+    private boolean needsOlderHits;
 
     /** @param memory the heap for all searches of the node */
     LatestSearch(LogShards logs, KeyLookups indexes, Turns turns, MemoryAccount memory, FindLatest call) {
@@ -122,8 +130,10 @@ final class LatestSearch {
     }
 
     private Future<Void> followIndex() {
-        int limit = call.prefixes().isEmpty() ? Math.clamp(missingKeys.size(), minHits, MAX_HITS) : MAX_HITS;
-        KeyQuery query = new KeyQuery(Set.copyOf(missingKeys), Set.copyOf(call.prefixes()), from, until, true, limit);
+        boolean isLastOfKey = !call.prefixes().isEmpty() && !needsOlderHits;
+        int limit = isLastOfKey ? MAX_HITS : Math.clamp(missingKeys.size(), minHits, MAX_HITS);
+        KeyQuery query = new KeyQuery(Set.copyOf(missingKeys), Set.copyOf(call.prefixes()), from, until, true, limit, isLastOfKey,
+                lastOffsets.isEmpty() ? null : key -> lastOffsets.containsKey(text(key)));
         return indexes.lookUp(Map.of(call.partition(), query), INDEX_WAIT_MS).compose(found -> {
             KeyLookups.Indexed indexed = found.get(call.partition());
             if (indexed == null) {
@@ -132,11 +142,19 @@ final class LatestSearch {
             history = history.merge(indexed.history());
             long[] hits =
                     indexed.hits().offsets().stream().mapToLong(Long::longValue).toArray();
-            return readHits(hits, indexed.hits().from()).compose(isComplete -> {
+            BitSet present = new BitSet(hits.length);
+            return readHits(hits, present, indexed.hits().from()).compose(isComplete -> {
                 if (!isComplete) {
                     // The memory is full. Only a scan can end at any record, and still advance.
                     usesIndex = false;
                     return until < call.until() ? Future.succeededFuture() : scanAnew();
+                }
+                int lastAbsent = present.previousClearBit(hits.length - 1);
+                if (isLastOfKey && lastAbsent >= 0) {
+                    needsOlderHits = true;
+                    until = hits[lastAbsent];
+                    minHits = hits.length - present.cardinality();
+                    return Future.succeededFuture();
                 }
                 until = hasTerms() ? indexed.hits().from() : from;
                 // Hits without a new key were aborted or compacted, and there may be many more of them.
@@ -146,11 +164,15 @@ final class LatestSearch {
         });
     }
 
-    private Future<Boolean> readHits(long[] hits, long next) {
+    private Future<Boolean> readHits(long[] hits, BitSet present, long next) {
+        Predicate<Record> visitor = record -> {
+            present.set(Arrays.binarySearch(hits, record.offset()));
+            return note(record);
+        };
         boolean isComplete = hits.length == 0 || next >= until;
         return isComplete || isFull()
                 ? Future.succeededFuture(isComplete)
-                : walk(next, until, hits, this::note).compose(reached -> readHits(hits, reached));
+                : walk(next, until, hits, visitor).compose(reached -> readHits(hits, present, reached));
     }
 
     private Future<Void> scanAnew() {
@@ -181,6 +203,10 @@ final class LatestSearch {
         });
     }
 
+    private static String text(@Nullable ByteBuffer key) {
+        return key == null ? NO_KEY : new String(Utils.toArray(key), StandardCharsets.ISO_8859_1);
+    }
+
     private boolean note(Record record) {
         ByteBuffer key = record.key();
         if (isFull()) {
@@ -189,7 +215,7 @@ final class LatestSearch {
         if (KeyHashes.selects(selected, key)) {
             int before = lastOffsets.size();
             lastOffsets.merge(
-                    key == null ? null : new String(Utils.toArray(key), StandardCharsets.ISO_8859_1),
+                    text(key),
                     record.offset(),
                     Math::max);
             if (lastOffsets.size() > before) {

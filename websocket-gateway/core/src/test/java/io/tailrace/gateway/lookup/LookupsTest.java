@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -137,6 +138,26 @@ final class LookupsTest {
         Latest latest = cluster.node(3).lookups.findLatest(call).await();
         assertThat(latest.offsets().isEmpty()).isTrue();
         assertThat(latest.history().completeFrom()).isEqualTo(8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 5_000})
+    void aSearchForAPrefixReadsNoOldVersions(int keys) {
+        cluster = new OnePartition(vertx, dir, 1 << 24);
+        int end = 15_000;
+        IntStream.range(0, end).forEach(i -> cluster.append("mira/" + i % keys, "v"));
+        FindLatest call = new FindLatest(KEY, List.of(), List.of(UTF_8.encode("mira/")), 0, end);
+        find("builds the index", end);
+        cluster.lowestRead.set(end);
+
+        assertThat(cluster.node(3).lookups.findLatest(call).await().offsets().first(end))
+                .isEqualTo(LongStream.range(end - keys, end).toArray());
+        assertThat(cluster.lowestRead).hasValue(end - keys);
+
+        cluster.compact(end - 1); // as if it was aborted
+        assertThat(cluster.node(3).lookups.findLatest(call).await().offsets().first(end))
+                .isEqualTo(LongStream.range(end - keys - 1, end - 1).toArray());
+        assertThat(cluster.lowestRead.get()).isGreaterThanOrEqualTo(end - (keys == 5 ? 6 : 2L * keys));
     }
 
     @ParameterizedTest

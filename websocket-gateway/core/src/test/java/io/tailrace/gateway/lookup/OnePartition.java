@@ -67,6 +67,9 @@ public final class OnePartition implements MetadataView {
 
     public volatile boolean isDown;
 
+    /** The lowest offset at which a read has begun. */
+    final AtomicLong lowestRead = new AtomicLong();
+
     /** The nodes whose own replica does not respond, as if it had a long download. */
     final Set<Integer> stalled = ConcurrentHashMap.newKeySet();
 
@@ -126,6 +129,7 @@ public final class OnePartition implements MetadataView {
 
     private synchronized Read.Result read(Read.Part part) {
         long offset = part.fetchOffset();
+        lowestRead.accumulateAndGet(offset, Math::min);
         ByteBufferOutputStream bytes = new ByteBufferOutputStream(0);
         records.tailMap(offset).entrySet().stream()
                 .limit(Math.min(20, part.maxBytes()))
