@@ -47,6 +47,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
@@ -110,6 +111,7 @@ public final class LogReads {
     private final Backlog backlog;
     private final KeyLookups keys;
     private final RecentReads recent;
+    private final UnfinishedReads unfinished;
     private final Later later;
 
     public LogReads(
@@ -122,6 +124,7 @@ public final class LogReads {
             GatewayMemory memory) {
         this.keys = keys;
         this.recent = recent;
+        this.unfinished = new UnfinishedReads(recent.memory(), later);
         this.later = later;
         this.logs = logs;
         this.metadata = metadata;
@@ -157,7 +160,8 @@ public final class LogReads {
      */
     private Future<ReadOutcome<Buffer>> skipOtherKeys(
             PartitionKey partition, Filter filter, ReadOutcome<Buffer> outcome) {
-        if (!(outcome instanceof ReadOutcome.Found<Buffer>(Chunk<Buffer> chunk, LogEnd end))
+        if (!(outcome instanceof ReadOutcome.Found<Buffer>(Chunk<Buffer> chunk, LogEnd end, boolean isUnfinished))
+ || isUnfinished
                 || chunk.recordCount() >= FEW_MATCHES
                 || end.offset() - chunk.next().offset() < FAR_BEHIND) {
             return Future.succeededFuture(outcome);
@@ -175,18 +179,44 @@ public final class LogReads {
     }
 
     private Future<Map<Reader, ReadOutcome<Buffer>>> readTogether(PartitionKey partition, Backlog.Group group) {
+        UnfinishedReads.Rest rest = unfinished.find(partition, group);
+        if (rest != null) {
+            return readRest(partition, group, rest);
+        }
         List<Excerpt> kept =
                 group.isByKey() ? recent.from(partition, group.first().from()) : List.of();
         return kept.isEmpty() ? readAnew(partition, group) : readAfter(partition, group, kept);
     }
 
+    /** Serves a group from the rest of an earlier read, if the leader's offsets confirm it. Otherwise the group reads anew. */
+    private Future<Map<Reader, ReadOutcome<Buffer>>> readRest(PartitionKey partition, Backlog.Group group, UnfinishedReads.Rest rest) {
+        Callable<BacklogDecoder.Pass> work = () -> decode(partition, group, List.of(rest.excerpt()));
+        return logs.offsets(startAndEnd(partition))
+                .compose(ends -> {
+                    if (!rest.isConfirmedBy(ends.getFirst(), ends.getLast(), group.first().from())) {
+                        return Future.<Map<Reader, ReadOutcome<Buffer>>>failedFuture("the log does not confirm the kept read");
+                    }
+                    return RegistryLag.retrying(() -> workers.executeBlocking(work, false)).map(pass -> {
+                        if (pass.chunks().values().stream().noneMatch(it -> rest.excerpt().holds(it.next()))) {
+                            unfinished.remove(partition, rest);
+                        }
+                        return outcomes(group, pass, new LogEnd.Exact(ends.getLast().offset()), rest.excerpt());
+                    });
+                })
+                .recover(unconfirmed -> {
+                    unfinished.remove(partition, rest);
+                    return readAnew(partition, group);
+                });
+    }
+
     private Future<Map<Reader, ReadOutcome<Buffer>>> readAnew(PartitionKey partition, Backlog.Group group) {
         Position from = group.first().from();
+        int leaderEpoch = leaderEpoch(partition);
         return ask(partition, from, bytesFor(group), group)
                 .compose(found -> {
                     ReadOutcome<Buffer> none = withoutRecords(partition, found.result());
                     return none == null
-                            ? decodeTogether(partition, group, List.of(), found)
+                            ? decodeTogether(partition, group, List.of(), found, leaderEpoch)
                             : Future.succeededFuture(atItsPlace(group, none));
                 })
                 .onFailure(failure -> reportDamage(logs, partition, from, failure))
@@ -201,10 +231,11 @@ public final class LogReads {
     private Future<Map<Reader, ReadOutcome<Buffer>>> readAfter(
             PartitionKey partition, Backlog.Group group, List<Excerpt> kept) {
         Position end = kept.getLast().end();
+        int leaderEpoch = leaderEpoch(partition);
         return ask(partition, end, SHARED_BYTES, group)
                 .compose(found -> {
                     if (RecentReads.confirms(found.result(), group.first().from(), end)) {
-                        return decodeTogether(partition, group, kept, found);
+                        return decodeTogether(partition, group, kept, found, leaderEpoch);
                     }
                     found.result().records().release();
                     return Future.failedFuture("the log does not confirm the kept excerpts");
@@ -242,26 +273,38 @@ public final class LogReads {
      * read's records in any case.
      */
     private Future<Map<Reader, ReadOutcome<Buffer>>> decodeTogether(
-            PartitionKey partition, Backlog.Group group, List<Excerpt> kept, KeyedResult found) {
+            PartitionKey partition, Backlog.Group group, List<Excerpt> kept, KeyedResult found, int leaderEpoch) {
         Read.Result result = found.result();
         List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
         Supplier<ByteBuffer> copy = copyOnce(result.records());
         Position from = kept.isEmpty() ? group.first().from() : kept.getLast().end();
-        record Decoded(Excerpt read, BacklogDecoder.Pass pass) {}
+        record Decoded(Excerpt read, BacklogDecoder.Pass pass, UnfinishedReads.@Nullable Rest rest) {}
         Callable<Decoded> work = () -> {
             Excerpt read = new Excerpt(from, aborted, copy.get());
             List<Excerpt> excerpts = new ArrayList<>(kept);
             excerpts.add(read);
-            return new Decoded(read, decode(partition, group, excerpts));
+            BacklogDecoder.Pass pass = decode(partition, group, excerpts);
+            return new Decoded(read, pass, restOf(partition, group, pass, excerpts, found.isWhole(), leaderEpoch));
         };
         return RegistryLag.retrying(() -> workers.executeBlocking(work, false)).map(decoded -> {
-            if (group.isByKey() && found.isWhole()) {
+            if (group.isByKey() && found.isWhole() && decoded.rest == null) {
                 metadata.image()
                         .topic(partition.topicId())
                         .ifPresent(topic -> recent.offer(topic, partition, decoded.read, later));
             }
-            return outcomes(group, decoded.pass, result.end());
+            UnfinishedReads.Rest rest = decoded.rest;
+            return outcomes(group, decoded.pass, result.end(), rest != null && unfinished.add(partition, rest) ? rest.excerpt() : null);
         });
+    }
+
+    private UnfinishedReads.@Nullable Rest restOf(PartitionKey partition, Backlog.Group group, BacklogDecoder.Pass pass, List<Excerpt> excerpts, boolean isWhole, int leaderEpoch) {
+        Chunk<Buffer> chunk = pass.chunks().get(group.first());
+        Excerpt read = chunk == null || group.first().view().showsBatches() ? null : UnfinishedReads.worthKeeping(excerpts, chunk);
+        if (chunk == null || read == null || metadata.image().topic(partition.topicId()).filter(recent::mayKeep).isEmpty()) {
+            return null;
+        }
+        Set<View> views = isWhole ? Set.of() : group.readers().stream().map(Reader::view).collect(Collectors.toSet());
+        return new UnfinishedReads.Rest(unfinished.unpack(read, chunk), chunk.next().offset(), leaderEpoch, views);
     }
 
     private static BacklogDecoder.Pass decode(PartitionKey partition, Backlog.Group group, List<Excerpt> excerpts) {
@@ -276,8 +319,9 @@ public final class LogReads {
                 : new BacklogDecoder.Pass(chunks.get(0).next(), Map.of(reader, chunks.get(0)));
     }
 
+    /** @param kept the excerpt that stays for the next chunks; null for none */
     private static Map<Reader, ReadOutcome<Buffer>> outcomes(
-            Backlog.Group group, BacklogDecoder.Pass pass, LogEnd visibleEnd) {
+            Backlog.Group group, BacklogDecoder.Pass pass, LogEnd visibleEnd, @Nullable Excerpt kept) {
         if (pass.next().offset() <= group.first().from().offset()
                 || pass.chunks().isEmpty()) {
             // The read has served nobody. Report it as unavailable, so that the subscribers back off instead of
@@ -286,7 +330,7 @@ public final class LogReads {
         }
         Map<Reader, ReadOutcome<Buffer>> outcomes =
                 HashMap.newHashMap(pass.chunks().size());
-        pass.chunks().forEach((reader, chunk) -> outcomes.put(reader, new ReadOutcome.Found<>(chunk, visibleEnd)));
+        pass.chunks().forEach((reader, chunk) -> outcomes.put(reader, new ReadOutcome.Found<>(chunk, visibleEnd, kept != null && kept.sizeBytes() > SHARED_BYTES && kept.holds(chunk.next()))));
         return outcomes;
     }
 
@@ -439,9 +483,7 @@ public final class LogReads {
     public static Future<List<Range>> ranges(LogShards logs, TopicImage topic, List<Integer> partitions) {
         List<ListOffsets.Part> parts = new ArrayList<>();
         for (int partition : partitions) {
-            PartitionKey key = PartitionKey.of(topic, partition);
-            parts.add(new ListOffsets.Part(key, NO_LEADER_EPOCH, ListOffsetsRequest.EARLIEST_TIMESTAMP));
-            parts.add(new ListOffsets.Part(key, NO_LEADER_EPOCH, ListOffsetsRequest.LATEST_TIMESTAMP));
+            parts.addAll(startAndEnd(PartitionKey.of(topic, partition)));
         }
         return logs.offsets(parts).map(results -> {
             List<Range> ranges = new ArrayList<>();
@@ -458,6 +500,16 @@ public final class LogReads {
         });
     }
 
+    private static List<ListOffsets.Part> startAndEnd(PartitionKey partition) {
+        return List.of(
+                new ListOffsets.Part(partition, NO_LEADER_EPOCH, ListOffsetsRequest.EARLIEST_TIMESTAMP),
+                new ListOffsets.Part(partition, NO_LEADER_EPOCH, ListOffsetsRequest.LATEST_TIMESTAMP));
+    }
+
+    private int leaderEpoch(PartitionKey partition) {
+        return partition.in(metadata.image()).map(PartitionImage::leaderEpoch).orElse(NO_LEADER_EPOCH);
+    }
+
     /** Resolves where a subscription should start, such as "earliest" or a timestamp, to an offset. Never fails. */
     public Future<SubscriptionEvent<Buffer>> locate(PartitionKey partition, StartPoint start) {
         return switch (start) {
@@ -471,9 +523,7 @@ public final class LogReads {
     }
 
     private Future<SubscriptionEvent<Buffer>> offset(PartitionKey partition, long timestamp) {
-        int leaderEpoch =
-                partition.in(metadata.image()).map(PartitionImage::leaderEpoch).orElse(NO_LEADER_EPOCH);
-        Lookup lookup = new Lookup(partition, timestamp, leaderEpoch);
+        Lookup lookup = new Lookup(partition, timestamp, leaderEpoch(partition));
         return runningLookups.add(lookup)
                 ? run(lookup)
                 : queuedLookups.computeIfAbsent(lookup, it -> Promise.promise()).future();

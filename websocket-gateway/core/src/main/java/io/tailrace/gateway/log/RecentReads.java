@@ -87,13 +87,19 @@ public final class RecentReads {
         // Without a leader epoch, the log could not tell whether it still has these records.
         if (excerpt.sizeBytes() >= MIN_BYTES
                 && excerpt.end().leaderEpoch() != Position.NO_EPOCH
-                && keepsTombstones(configs.apply(topic).compaction())
+                && mayKeep(topic)
                 && add(partition, excerpt)) {
             later.after(TimeUnit.MILLISECONDS.toNanos(MAX_AGE_MS), () -> remove(partition, excerpt));
         }
     }
 
-    private static boolean keepsTombstones(LogConfig.CompactionConfig compaction) {
+    MemoryAccount memory() {
+        return memory;
+    }
+
+    /** Returns true if a read of this topic may be used for {@link #MAX_AGE_MS}. */
+    boolean mayKeep(TopicImage topic) {
+        LogConfig.CompactionConfig compaction = configs.apply(topic).compaction();
         return !compaction.compacts() || compaction.deleteRetentionMs() >= MIN_TOMBSTONE_MS;
     }
 

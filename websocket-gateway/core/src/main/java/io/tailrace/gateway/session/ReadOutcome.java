@@ -10,8 +10,14 @@ public sealed interface ReadOutcome<B> {
      * The read has succeeded.
      *
      * @param visibleEnd the offset after the last record that readers may see at the moment
+     * @param isUnfinished true if the node holds the rest of a large batch, which the subscriber should read next
      */
-    record Found<B>(Chunk<B> chunk, LogEnd visibleEnd) implements ReadOutcome<B> {}
+    record Found<B>(Chunk<B> chunk, LogEnd visibleEnd, boolean isUnfinished) implements ReadOutcome<B> {
+
+        public Found(Chunk<B> chunk, LogEnd visibleEnd) {
+            this(chunk, visibleEnd, false);
+        }
+    }
 
     /** The log has no records after this position yet. */
     record AtEnd<B>() implements ReadOutcome<B> {}

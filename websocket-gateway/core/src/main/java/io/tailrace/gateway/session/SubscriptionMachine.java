@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * partition. The event that takes it out of the shared read brings the position back.
  *
  * <p><b>Partitions are independent.</b> An unreadable partition is reported and retried while the others continue. Reads take
- * turns and share the credit.
+ * turns and share the credit. A turn lasts to the end of a large batch, so that the node holds few of them.
  *
  * <p><b>Sampling.</b> A subscriber that wants fewer messages tails the partition like any other. New records are left in the log
  * until its interval has passed, and then read together.
@@ -77,6 +77,9 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
 
     /** The partitions that are WAITING. */
     private final BitSet turns = new BitSet();
+
+    /** Those of {@link #turns} that are within a large batch; null until there is one. */
+    private @Nullable BitSet unfinished;
 
     /** The effects of the current step; null if there are none, so that idle subscriptions keep no list. */
     private @Nullable List<SubscriptionEffect<B>> effects;
@@ -411,6 +414,10 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             join(place, chunk.next());
         } else {
             state(place, PartitionState.CATCHING_UP);
+            if (found.isUnfinished()) {
+                unfinished = unfinished == null ? new BitSet() : unfinished;
+                unfinished.set(place.partition);
+            }
         }
     }
 
@@ -553,6 +560,9 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     private void phase(Place place, Phase next) {
         waiting += (next == Phase.WAITING ? 1 : 0) - (place.phase == Phase.WAITING ? 1 : 0);
         turns.set(place.partition, next == Phase.WAITING);
+        if (unfinished != null) {
+            unfinished.clear(place.partition);
+        }
         place.phase = next;
     }
 
@@ -606,14 +616,22 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
             return;
         }
         while (waiting > 0 && reading < PARALLEL_READS && credit.isLeft()) {
-            Place place = place(turns.nextSetBit(turn < turns.length() ? turn : 0));
-            turn = place.partition + 1;
+            Place place = place(nextTurn());
             Credit.Grant grant = credit.reserve(READ_RECORDS, READ_BYTES, waiting);
             place.grant = grant;
             phase(place, Phase.READING);
             reading++;
             decide(new SubscriptionEffect.ReadAt<>(place.partition, Objects.requireNonNull(place.position()), grant));
         }
+    }
+
+    private int nextTurn() {
+        if (unfinished != null && !unfinished.isEmpty()) {
+            return unfinished.nextSetBit(0);
+        }
+        int partition = turns.nextSetBit(turn < turns.length() ? turn : 0);
+        turn = partition + 1;
+        return partition;
     }
 
     private Place place(int partition) {

@@ -26,15 +26,16 @@ public interface Delivery {
         return GatewayMemory.subscriptionBytes(partitions) + KEY_BYTES * furtherKeys + filter.heapBytes();
     }
 
-    /** Estimates in how many of the partitions a filter matches records. Most producers keep a key in one. */
+    /**
+     * Estimates in how many of the partitions a subscriber would fall behind soon after a stall. Most producers keep a key in
+     * one, and a prefix is usually a private channel with few records. Further positions are charged when they arise.
+     */
     static int partitionsWithRecords(Filter filter, int partitions) {
         KeyScope scope = filter.keys();
-        if (filter.key() != null) {
+        if (filter.key() != null || filter.keyPrefix() != null) {
             return 1;
         }
-        return scope == null || !scope.beginnings().isEmpty()
-                ? partitions
-                : Math.min(partitions, scope.keys().size());
+        return scope == null ? partitions : Math.min(partitions, scope.keys().size() + scope.beginnings().size());
     }
 
     String topic();

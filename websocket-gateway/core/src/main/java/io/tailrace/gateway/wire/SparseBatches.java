@@ -14,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.record.internal.DefaultRecord;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
 /**
@@ -53,6 +54,31 @@ public final class SparseBatches {
     /** Returns a batch without records, which moves its reader to a position. */
     public static ByteBuffer emptyUntil(Position end) {
         return new SparseBatches(end, List.of()).finish(end);
+    }
+
+    /**
+     * Decompresses an excerpt from a position on, if that lies inside a compressed batch. A scan of such a batch begins at its
+     * start each time.
+     *
+     * @param minOffsets the excerpt is returned unchanged unless the batch has more offsets left
+     * @param maxBytes the result ends with the record that reaches this size
+     */
+    public static Excerpt unpack(Excerpt stored, Position from, long minOffsets, int maxBytes) {
+        for (RecordBatchView batch = new RecordBatchView().over(stored.batches()); batch.next() && batch.baseOffset() < from.offset(); ) {
+            if (batch.isCompressed() && batch.nextOffset() - from.offset() > minOffsets) {
+                SparseBatches output = new SparseBatches(from, List.of(stored));
+                BatchScan scan = new BatchScan(from);
+                scan.run(stored.aborted(), stored.batches(), record -> {
+                    boolean hasRoom = output.sizeBytes() < maxBytes;
+                    if (hasRoom) {
+                        output.add(record);
+                    }
+                    return hasRoom;
+                });
+                return new Excerpt(from, List.of(), ByteBuffer.wrap(Utils.toArray(output.finish(scan.position()))));
+            }
+        }
+        return stored;
     }
 
     void add(Record record) {

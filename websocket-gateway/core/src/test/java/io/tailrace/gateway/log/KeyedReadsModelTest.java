@@ -224,6 +224,25 @@ final class KeyedReadsModelTest {
     }
 
     @Test
+    void aPrefixIsChargedForItsPositionsOnlyWhileItIsOutsideTheTails() {
+        open(48);
+        subscribe("k*", 0, LATEST);
+        cluster.sim.settle(0);
+        assertThat(cluster.memory.stateBytes()).isEqualTo(GatewayMemory.subscriptionBytes(1) + 1);
+
+        subscribers.getFirst().isFull = true;
+        cluster.partitions.forEach(log -> log.append(List.of("k1"), 0, Compression.NONE, false));
+        cluster.sim.settle(0);
+        assertThat(cluster.memory.stateBytes()).isEqualTo(GatewayMemory.subscriptionBytes(48) + 1);
+
+        subscribers.getFirst().isFull = false;
+        subscribers.getFirst().host.socketDrained();
+        cluster.sim.settle(0);
+        assertThat(cluster.memory.stateBytes()).isEqualTo(GatewayMemory.subscriptionBytes(1) + 1);
+        finish();
+    }
+
+    @Test
     void stalledSubscribersOfAKeyInAllPartitionsStayWithinTheBudgetAndResume() {
         open(48);
         IntStream.range(0, 20).forEach(i -> subscribe("k", 0, LATEST));

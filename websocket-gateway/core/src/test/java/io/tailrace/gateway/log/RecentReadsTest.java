@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -48,6 +49,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Subscribers of keys resume one after the other, so that only {@link RecentReads} can save them a read of the log. */
 final class RecentReadsTest {
@@ -212,11 +215,47 @@ final class RecentReadsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"none,{}", "lz4,{}", "none,{\"keyPrefix\":\"k\"}"})
+    void aReplayReadsEachLargeBatchOnce(String compression, String filter) {
+        reads = reads(LogConfig.DEFAULT, 3 << 20);
+        List<String> written = new ArrayList<>();
+        for (int batch = 0; batch < 5; batch++) {
+            written.addAll(log.appendLargeBatch(Compression.of(compression).build()));
+        }
+
+        assertThat(resume(filter, START)).isEqualTo(written);
+        assertThat(log.bytesRead).isLessThanOrEqualTo(log.sizeBytes() * (compression.equals("none") ? 4 : 5) / 4);
+    }
+
+    @Test
+    void theRestOfABatchIsNotDeliveredOnceTheLogHasLostIt() {
+        log.appendLargeBatch(Compression.NONE);
+        ReadOutcome.Found<Buffer> first = (ReadOutcome.Found<Buffer>) read("{}", START, false);
+        assertThat(first.isUnfinished()).isTrue();
+        log.startOffset = 1_000;
+        assertThat(read("{}", first.chunk().next(), false)).isInstanceOf(ReadOutcome.OutOfRange.class);
+
+        first = (ReadOutcome.Found<Buffer>) read("{}", Position.at(1_000), false);
+        log.batches.clear();
+        log.epoch = 2;
+        log.appendLargeBatch(Compression.NONE);
+        assertThat(read("{}", first.chunk().next(), false)).isInstanceOf(ReadOutcome.Diverged.class);
+    }
+
+    private static String filterOf(int key) {
+        return "{\"key\":\"k" + key + "\"}";
+    }
+
     /** Reads to the end of the log, and returns the key's values. */
     private List<String> resume(int key, Position from) {
+        return resume(filterOf(key), from);
+    }
+
+    private List<String> resume(String filter, Position from) {
         List<String> values = new ArrayList<>();
         for (Position at = from; ; ) {
-            ReadOutcome.Found<Buffer> found = (ReadOutcome.Found<Buffer>) read(key, at, false);
+            ReadOutcome.Found<Buffer> found = (ReadOutcome.Found<Buffer>) read(filter, at, false);
             values.addAll(values(found));
             at = found.chunk().next();
             if (found.visibleEnd().isReachedAt(at.offset())) {
@@ -226,7 +265,11 @@ final class RecentReadsTest {
     }
 
     private ReadOutcome<Buffer> read(int key, Position from, boolean latestPerKey) {
-        View view = new View(Encoding.JSON_FRAME, ClientFrames.filter("{\"key\":\"k" + key + "\"}"));
+        return read(filterOf(key), from, latestPerKey);
+    }
+
+    private ReadOutcome<Buffer> read(String filter, Position from, boolean latestPerKey) {
+        View view = new View(Encoding.JSON_FRAME, ClientFrames.filter(filter));
         Future<ReadOutcome<Buffer>> outcome = reads.read(
                 new PartitionKey(log.topicId, "t", 0),
                 from,
@@ -315,6 +358,14 @@ final class RecentReadsTest {
             }
         }
 
+        /** Appends nearly a megabyte, as librdkafka does, and returns the values. */
+        List<String> appendLargeBatch(Compression compression) {
+            List<String> values = new Random(batches.size()).longs(2_000).mapToObj(Long::toString).toList();
+            SimpleRecord[] records = values.stream().map(it -> record(0, it)).toArray(SimpleRecord[]::new);
+            batches.add(MemoryRecords.withRecords(endOffset(epoch), compression, epoch, records));
+            return values;
+        }
+
         void beginTransaction(int key, String value) {
             transactionOffset = endOffset(epoch);
             batches.add(MemoryRecords.withTransactionalRecords(
@@ -355,6 +406,13 @@ final class RecentReadsTest {
                     (R) new Read.Reply(List.of(read(((Read) request).parts().getFirst()))));
         }
 
+        @Override
+        public Future<List<ListOffsets.Result>> offsets(List<ListOffsets.Part> startAndEnd) {
+            return Future.succeededFuture(List.of(
+                    new ListOffsets.Result(Errors.NONE, -1, startOffset, epoch),
+                    new ListOffsets.Result(Errors.NONE, -1, endOffset(epoch), epoch)));
+        }
+
         private Read.Result read(Read.Part part) {
             long offset = part.fetchOffset();
             long end = endOffset(epoch);
@@ -385,7 +443,7 @@ final class RecentReadsTest {
                         ? Read.Result.nothing(end, stable, startOffset, true)
                         : Read.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
             }
-            ByteBuffer bytes = ByteBuffer.allocate(part.maxBytes());
+            ByteBuffer bytes = ByteBuffer.allocate(Math.max(part.maxBytes(), batches.stream().mapToInt(MemoryRecords::sizeInBytes).max().orElse(0)));
             batches.stream()
                     .filter(batch -> batch.firstBatch().nextOffset() > offset && baseOffset(batch) < stable)
                     .takeWhile(batch -> batch.sizeInBytes() <= bytes.remaining())
@@ -414,7 +472,7 @@ final class RecentReadsTest {
                     none.clusterId(),
                     none.version(),
                     none.controllerId(),
-                    Map.of("t", new TopicImage("t", topicId, List.of(PartitionImage.created(0, List.of(1))), Map.of())),
+                    Map.of("t", new TopicImage("t", topicId, List.of(new PartitionImage(0, List.of(1), List.of(1), List.of(), List.of(), List.of(), List.of(), 1, epoch, 0)), Map.of())),
                     Map.of(topicId, "t"),
                     none.brokers(),
                     none.brokerConfigs(),

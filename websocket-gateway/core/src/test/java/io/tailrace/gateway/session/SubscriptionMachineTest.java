@@ -51,6 +51,20 @@ final class SubscriptionMachineTest {
     }
 
     @Test
+    void finishesALargeBatchBeforeTheNextPartitionHasItsTurn() {
+        SubscriptionMachine<String> machine = machine(100_000, 10_000_000);
+        StartPoint start = new StartPoint.At(Position.at(0));
+        machine.step(new Opened<>(Map.of(0, start, 1, start, 2, start, 3, start, 4, start)), NOW);
+        Credit.Grant grant = new Credit.Grant(SubscriptionMachine.READ_RECORDS, SubscriptionMachine.READ_BYTES);
+        LogEnd end = new LogEnd.Exact(99);
+
+        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk(0, 4), end, true)), NOW))
+                .endsWith(new ReadAt<>(0, new Position(4, 7), grant));
+        assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Found<>(chunk(4, 8), end)), NOW))
+                .endsWith(new ReadAt<>(4, Position.at(0), grant));
+    }
+
+    @Test
     void asksForEveryStartAndReportsThemTogether() {
         SubscriptionMachine<String> machine = machine(10, 1000);
 
