@@ -50,6 +50,7 @@ import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.presence.Audience;
 import io.tailrace.gateway.presence.Presence;
+import io.tailrace.gateway.publish.MixedTopics;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.server.Listener;
 import io.tailrace.gateway.session.Admission;
@@ -192,7 +193,7 @@ final class GatewayDeployment {
                 startMoves(metadata, users.audience()),
                 tails,
                 recent,
-                keys,
+                keys, new MixedTopics(vertx, metadata, keys, configs),
                 tables,
                 streams,
                 users,

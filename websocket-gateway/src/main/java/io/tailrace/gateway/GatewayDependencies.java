@@ -15,6 +15,7 @@ import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.loop.ClientMoves;
+import io.tailrace.gateway.publish.MixedTopics;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;
 import io.tailrace.gateway.subscription.EndUsers;
@@ -45,7 +46,7 @@ public record GatewayDependencies(
         ClientMoves moves,
         TailReaders tails,
         RecentReads recentReads,
-        Lookups keys,
+        Lookups keys, MixedTopics mixedTopics,
         Tables tables,
         DurableStreams streams,
         EndUsers users,

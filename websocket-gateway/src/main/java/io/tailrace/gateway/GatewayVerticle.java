@@ -11,6 +11,7 @@ import io.tailrace.gateway.log.Tails;
 import io.tailrace.gateway.log.Workers;
 import io.tailrace.gateway.lookup.LogSearch;
 import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.publish.KeyPlacement;
 import io.tailrace.gateway.server.Listener;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
@@ -75,7 +76,7 @@ public final class GatewayVerticle extends VerticleBase {
                 new LogSearch(deps.logs(), deps.keys(), pool),
                 new Tails(deps.tails(), deps.logs(), pool, later, memory),
                 deps.tables(),
-                new Publisher(deps.logs()),
+                new Publisher(deps.logs()), new KeyPlacement(vertx, deps.mixedTopics(), deps.logs(), deps.keys(), pool),
                 new Growth(context, deps.metadata()),
                 deps.apis(),
                 deps.users(),

@@ -107,6 +107,9 @@ public final class Publisher {
          */
         record OutOfOrder() implements Outcome {}
 
+        /** The log has other records under the batch's sequence numbers, and has not written it. */
+        record Displaced() implements Outcome {}
+
         /**
          * The batch may or may not have been written.
          *

@@ -7,6 +7,7 @@ import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.lookup.LookupCall.Failed;
 import io.tailrace.gateway.lookup.LookupCall.Find;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.FindStrays;
 import io.tailrace.gateway.lookup.LookupCall.Hits;
 import io.tailrace.gateway.lookup.LookupCall.Indexes;
 import io.tailrace.gateway.lookup.LookupCall.Select;
@@ -78,6 +79,7 @@ public final class LookupServer {
                                 .sum(),
                         () -> find(it));
             case Select it -> select(it);
+            case FindStrays it -> admit((long) QUERY_BYTES * it.checkedUntil().size(), () -> workers.findStrays(it));
             case FindLatest it ->
                 indexes.serves(it.partition())
                         ? admit(

@@ -6,9 +6,11 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.KeyLookups;
 import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.FindStrays;
 import io.tailrace.gateway.lookup.LookupCall.Latest;
 import io.tailrace.gateway.lookup.LookupCall.Select;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
+import io.tailrace.gateway.lookup.LookupCall.Strays;
 import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
@@ -33,12 +35,13 @@ import org.apache.kafka.common.record.internal.Record;
  */
 final class LookupWorkers {
     private static final int MAX_WALKS_PER_LANE = 16;
+    private static final int MAX_STRAY_WALKS_PER_LANE = 4;
     private static final int MAX_RESPONSE_BYTES = 256 << 10;
 
     /** The pause after a waiting read has found only other keys, so that the next one covers more records. */
     private static final long PACE_MS = 5;
 
-    private record Lane(ContextInternal context, Turns turns, Map<Long, LogWalk> waiting) {}
+    private record Lane(ContextInternal context, Turns turns, Map<Long, LogWalk> waiting, StraySearch strays) {}
 
     private final VertxInternal vertx;
     private final Lookups.Dependencies deps;
@@ -53,7 +56,7 @@ final class LookupWorkers {
         this.indexes = indexes;
         this.searches = searches;
         this.lanes = WorkerLanes.create(vertx, "tailrace-lookups", laneCount).stream()
-                .map(context -> new Lane(context, new Turns(context, MAX_WALKS_PER_LANE), new HashMap<>()))
+                .map(context -> new Lane(context, new Turns(context, MAX_WALKS_PER_LANE), new HashMap<>(), new StraySearch(context, deps, new Turns(context, MAX_STRAY_WALKS_PER_LANE))))
                 .toList();
     }
 
@@ -61,6 +64,10 @@ final class LookupWorkers {
         return onLane(
                 calls.incrementAndGet(),
                 lane -> new LatestSearch(deps.logs(), indexes, lane.turns, searches, call).run());
+    }
+
+    Future<Strays> findStrays(FindStrays call) {
+        return onLane(call.topicId().hashCode(), lane -> lane.strays.find(call));
     }
 
     Future<Selected> select(Select call) {

@@ -7,6 +7,7 @@ import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.KeyLookups;
@@ -14,10 +15,12 @@ import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.lookup.LookupCall.Failed;
 import io.tailrace.gateway.lookup.LookupCall.Find;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
+import io.tailrace.gateway.lookup.LookupCall.FindStrays;
 import io.tailrace.gateway.lookup.LookupCall.Hits;
 import io.tailrace.gateway.lookup.LookupCall.Latest;
 import io.tailrace.gateway.lookup.LookupCall.Select;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
+import io.tailrace.gateway.lookup.LookupCall.Strays;
 import io.tailrace.log.keys.KeyQuery;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -28,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -139,6 +143,17 @@ public final class Lookups implements KeyLookups {
                 () -> ask(leader, partition, call, LatestSearch.INDEX_WAIT_MS + LatestSearch.MAX_MS)
                         .map(Latest.class::cast),
                 () -> findLatest(call));
+    }
+
+    /** Asks the node that leads the call's partitions. It fails if one of them gets another leader meanwhile. */
+    public Future<Strays> findStrays(int leader, TopicImage topic, FindStrays call) {
+        Set<PartitionKey> partitions = call.checkedUntil().keySet().stream().map(it -> PartitionKey.of(topic, it)).collect(Collectors.toSet());
+        return atLeader(
+                leader,
+                partitions,
+                () -> workers.findStrays(call),
+                () -> ask(leader, partitions, call, 0).map(Strays.class::cast),
+                () -> Future.failedFuture(Errors.NOT_LEADER_OR_FOLLOWER.exception()));
     }
 
     /** @param again repeats the request after a change of leader */

@@ -40,6 +40,9 @@ public sealed interface PublishEvent {
     /** The log has rejected the batch because its sequence number is not the expected one. */
     record OutOfOrder(Lane lane) implements PublishEvent {}
 
+    /** Another node has used the batch's sequence numbers for other records, because a key has moved since. */
+    record Displaced(Lane lane) implements PublishEvent {}
+
     /**
      * The batch may or may not have been written.
      *

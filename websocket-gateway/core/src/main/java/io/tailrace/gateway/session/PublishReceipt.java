@@ -52,7 +52,7 @@ public record PublishReceipt(Uuid topicId, int partition, int sequence) {
     }
 
     /** Adds to a sequence number, which wraps to 0 after 2^31 - 1. */
-    static int after(int sequence, int count) {
+    public static int after(int sequence, int count) {
         return sequence + count & Integer.MAX_VALUE;
     }
 }

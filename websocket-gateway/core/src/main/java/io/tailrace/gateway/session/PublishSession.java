@@ -2,6 +2,7 @@
 package io.tailrace.gateway.session;
 
 import io.tailrace.gateway.session.PublishEvent.Lane;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,8 +10,11 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -211,6 +215,25 @@ public final class PublishSession {
         return window.heapBytes();
     }
 
+    /** Returns true if this record is being written or has its result, so that its lane is settled. */
+    public synchronized boolean knows(long seq) {
+        return underWay.containsKey(seq) || answers.containsKey(seq);
+    }
+
+    /** Returns the partition of each key of a topic that has an unacknowledged record. */
+    public synchronized Map<ByteBuffer, Integer> pendingKeys(Uuid topicId) {
+        Map<ByteBuffer, Integer> partitions = new HashMap<>();
+        lanes.forEach((lane, state) -> {
+            if (lane.topicId().equals(topicId)) {
+                Stream.concat(state.batch.stream(), state.waiting.stream())
+                        .map(entry -> entry.record.key())
+                        .filter(Objects::nonNull)
+                        .forEach(key -> partitions.put(ByteBuffer.wrap(key), lane.partition()));
+            }
+        });
+        return partitions;
+    }
+
     /** Detaches a closed connection, unless a newer one has replaced it. */
     public synchronized void leave(Client gone) {
         if (client == gone) {
@@ -270,6 +293,13 @@ public final class PublishSession {
             case PublishEvent.Written it -> written(it, effects);
             case PublishEvent.NotWritten it -> notWritten(it, effects);
             case PublishEvent.OutOfOrder it -> outOfOrder(it, effects);
+            case PublishEvent.Displaced it -> {
+                State state = state(it.lane());
+                if (!oneByOne(it.lane(), state, effects)) {
+                    state.sequence = PublishReceipt.after(state.sequence, 1);
+                    send(it.lane(), state, effects);
+                }
+            }
             case PublishEvent.NotKnown it -> {
                 state(it.lane()).doubtful = true;
                 tryAgain(it.lane(), it.why(), effects);

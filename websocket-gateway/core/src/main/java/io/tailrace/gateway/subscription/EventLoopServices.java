@@ -7,6 +7,7 @@ import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
 import io.tailrace.gateway.lookup.LogSearch;
 import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.publish.KeyPlacement;
 import io.tailrace.gateway.table.Tables;
 import io.vertx.core.Vertx;
 
@@ -18,7 +19,7 @@ public record EventLoopServices(
         LogSearch search,
         Tails tails,
         Tables tables,
-        Publisher publisher,
+        Publisher publisher, KeyPlacement placement,
         Growth growth,
         KafkaApis apis,
         EndUsers users,

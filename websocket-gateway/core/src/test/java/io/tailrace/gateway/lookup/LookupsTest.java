@@ -10,6 +10,7 @@ import io.tailrace.gateway.lookup.LookupCall.FindLatest;
 import io.tailrace.gateway.lookup.LookupCall.Latest;
 import io.tailrace.gateway.lookup.LookupCall.Select;
 import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.log.keys.KeyQuery;
@@ -27,6 +28,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -127,6 +130,33 @@ final class LookupsTest {
     private LookupCall follow(KeyHashes keys) {
         Select call = new Select(KEY, Position.at(0), Long.MAX_VALUE, PackedOffsets.NONE, List.of(keys), ValueFilter.ALL, 1_000, 1_000, -7);
         return cluster.node(3).ask(1, call, 0, image -> false).await();
+    }
+
+    @Test
+    void aLeaderChecksEachKeyOnceAndFindsAStrayAmongOldRecords() {
+        cluster = new OnePartition(vertx, dir, 1 << 20);
+        Map<Boolean, List<String>> isAtHome = IntStream.range(0, 20).mapToObj(i -> "k" + i)
+                .collect(Collectors.partitioningBy(key -> Partitions.OfKey.hash(key.getBytes(UTF_8)) % 2 == 0));
+        IntConsumer append = count -> IntStream.range(0, count).forEach(i -> cluster.append(isAtHome.get(true).getFirst(), "v"));
+        append.accept(100);
+        assertThat(findStrays(1, 0)).isEqualTo(new LookupCall.Strays(false, Map.of(0, 100L)));
+        append.accept(1);
+        cluster.lowestRead.set(Long.MAX_VALUE);
+        assertThat(findStrays(1, 0).checkedUntil()).containsEntry(0, 101L);
+        cluster.assign(2);
+        assertThat(findStrays(2, 101).isFound()).isFalse();
+        assertThat(cluster.lowestRead).hasValue(100);
+
+        append.accept(3_000);
+        cluster.append(isAtHome.get(false).getFirst(), "v");
+        append.accept(3_000);
+        assertThat(findStrays(2, 101).isFound()).as("before the pass in the background").isFalse();
+        assignUntil(() -> findStrays(2, 101).isFound(), 2);
+    }
+
+    private LookupCall.Strays findStrays(int leader, long checkedUntil) {
+        LookupCall.FindStrays call = new LookupCall.FindStrays(KEY.topicId(), 2, Map.of(0, checkedUntil));
+        return cluster.node(3).lookups.findStrays(leader, cluster.image().topics().get("t"), call).await();
     }
 
     @Test

@@ -19,6 +19,7 @@ import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.memory.StreamMemory;
 import io.tailrace.gateway.presence.Member;
+import io.tailrace.gateway.publish.KeyPlacement;
 import io.tailrace.gateway.search.SearchRequest;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
@@ -450,13 +451,18 @@ final class RecordsResource {
     }
 
     private void append(RoutingContext ctx, TopicImage topic, List<NewRecord> records) {
-        HttpServerResponse response = ctx.response();
         if (!Answers.confirmLogin(ctx)) {
             return;
         }
         List<NewRecord> signed =
                 records.stream().map(Login.visitor(ctx)::withSender).toList();
-        shared.loop().publisher().write(topic, signed).onSuccess(results -> {
+        shared.loop().placement().place(topic, signed, KeyPlacement.Sender.NONE)
+                .onSuccess(placed -> appendPlaced(ctx.response(), topic, placed))
+                .onFailure(failure -> Answers.error(ctx.response(), KeyPlacement.CopyRemainsException.codeOf(failure), String.valueOf(failure.getMessage())));
+    }
+
+    private void appendPlaced(HttpServerResponse response, TopicImage topic, List<NewRecord> records) {
+        shared.loop().publisher().write(topic, records).onSuccess(results -> {
             int status = 200;
             JsonArray answers = new JsonArray();
             for (Publisher.Result result : results) {

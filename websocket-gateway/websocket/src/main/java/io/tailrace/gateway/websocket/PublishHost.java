@@ -7,6 +7,8 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.publish.KeyPlacement;
+import io.tailrace.gateway.publish.ResentBatches;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.PublishEffect;
 import io.tailrace.gateway.session.PublishEvent;
@@ -19,9 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +51,14 @@ final class PublishHost implements PublishSession.Client {
     private final LoopDependencies shared;
     private final Visitor visitor;
     private final PublishSession.Client client;
+
+    /** Null on the session's first connection, which resends nothing. */
+    private @Nullable ResentBatches resent;
+
+    /** The number of {@link PlacementQueue}s with records. A client may close its socket right after it has published them. */
+    private int placing;
+
+    private boolean hasLeft;
 
     /**
      * Connects a publish session to one of the client's connections.
@@ -79,6 +91,7 @@ final class PublishHost implements PublishSession.Client {
      * @param known the producer id that the client sent in its hello, or -1
      */
     void connect(long known) {
+        resent = known < 0 ? null : shared.loop().placement().newResentBatches();
         perform(() -> session.connect(this, known));
         session.chargeTo(shared.loop().memory().reserve(GatewayMemory.Use.PUBLISHES, visitor.endUser(), 0)::resize);
     }
@@ -95,8 +108,32 @@ final class PublishHost implements PublishSession.Client {
         perform(() -> session.belongsTo(this) ? session.step(event) : List.of());
     }
 
+    boolean knows(long seq) {
+        return session.knows(seq);
+    }
+
+    KeyPlacement.Sender senderTo(Uuid topicId) {
+        return new KeyPlacement.Sender(resent != null, () -> session.pendingKeys(topicId));
+    }
+
+    /** Returns false once this connection has closed, or another one has taken the session over. */
+    boolean isConnected() {
+        return !hasLeft && session.belongsTo(this);
+    }
+
+    /** Keeps a closed connection in the session until its records have arrived there. */
+    void setPlacing(int queues) {
+        placing = queues;
+        if (hasLeft) {
+            leave();
+        }
+    }
+
     void leave() {
-        session.leave(this);
+        hasLeft = true;
+        if (placing == 0) {
+            session.leave(this);
+        }
     }
 
     private void on(PublishEvent event) {
@@ -193,7 +230,7 @@ final class PublishHost implements PublishSession.Client {
         int count = write.records().size();
         int leader = leader(lane);
         find(lane)
-                .map(topic -> shared.loop()
+                .map(topic -> resent != null && shared.loop().placement().appliesTo(topic) ? resent.write(topic, write) : shared.loop()
                         .publisher()
                         .write(topic, lane.partition(), write.producerId(), write.sequence(), write.records()))
                 .orElseGet(() -> Future.succeededFuture(
@@ -213,6 +250,7 @@ final class PublishHost implements PublishSession.Client {
             }
             case Publisher.Outcome.Refused it -> new PublishEvent.NotWritten(lane, it.error(), it.text());
             case Publisher.Outcome.OutOfOrder it -> new PublishEvent.OutOfOrder(lane);
+            case Publisher.Outcome.Displaced it -> new PublishEvent.Displaced(lane);
             case Publisher.Outcome.NotKnown it -> new PublishEvent.NotKnown(lane, it.why());
         };
     }

@@ -19,16 +19,22 @@ import io.tailrace.gateway.session.PublishEvent.Lane;
 import io.tailrace.gateway.session.PublishWindow;
 import io.tailrace.gateway.session.ServerFrame;
 import io.vertx.core.Future;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
 /** Checks and writes the records that one WebSocket publishes. */
-final class SocketPublisher {
+final class SocketPublisher implements PlacementQueue.Receiver {
 
     private final LoopDependencies shared;
     private final WebSocketSession socket;
     private final @Nullable PublishHost publishing;
+    private final Map<Uuid, PlacementQueue> placing = new HashMap<>();
+
+    /** The records that are being placed. Without a session, also those that are being written. */
     private final PublishWindow window;
 
     /** The memory of the records in {@link #window}. A session charges its own. */
@@ -108,18 +114,62 @@ final class SocketPublisher {
     }
 
     private void write(TopicImage topic, long seq, NewRecord record) {
-        long pendingBytes = publishing == null ? window.heapBytes() : publishing.pendingBytes();
+        long pendingBytes = window.heapBytes() + (publishing == null ? 0 : publishing.pendingBytes());
+        boolean isPlaced = placing.containsKey(topic.id()) || shared.loop().placement().appliesTo(topic);
         if (!memory.admitsPublish(PublishWindow.heapBytes(1, record.bytes()), pendingBytes)) {
             reject(seq, ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
-        } else if (publishing != null) {
-            Lane lane = new Lane(topic.id(), Publisher.partition(topic, record, seq));
-            publish(new PublishEvent.RecordReceived(seq, lane, record));
+        } else if (publishing != null && (!isPlaced || publishing.knows(seq))) {
+            publishInSession(topic, seq, record);
         } else if (!window.enter(record.bytes())) {
-            socket.answer(ServerFrame.Failed.ofRecord(
-                    seq, ErrorCode.PUBLISH_WINDOW, "too much is under way; wait for answers"));
+            publish(new PublishEvent.Refused(seq, ErrorCode.PUBLISH_WINDOW, "too much is under way; wait for answers"));
+        } else if (isPlaced) {
+            memory.resize(window.heapBytes());
+            placing.computeIfAbsent(topic.id(), id -> new PlacementQueue(shared, topic, publishing, this)).add(seq, record);
+            reportPlacing();
         } else {
             publish(topic, seq, record);
         }
+    }
+
+    private void publishInSession(TopicImage topic, long seq, NewRecord record) {
+        publish(new PublishEvent.RecordReceived(seq, new Lane(topic.id(), Publisher.partition(topic, record, seq)), record));
+    }
+
+    @Override
+    public void onPlaced(TopicImage topic, long seq, NewRecord record) {
+        if (publishing == null) {
+            publish(topic, seq, record);
+            return;
+        }
+        release(record);
+        if (!isInterrupted) {
+            publishInSession(topic, seq, record);
+        }
+    }
+
+    @Override
+    public void onFailed(long seq, NewRecord record, ErrorCode code, String text) {
+        release(record);
+        if (!isInterrupted) {
+            reject(seq, code, text);
+        }
+    }
+
+    @Override
+    public void onEmpty(Uuid topicId) {
+        placing.remove(topicId);
+        reportPlacing();
+    }
+
+    private void reportPlacing() {
+        if (publishing != null) {
+            publishing.setPlacing(placing.size());
+        }
+    }
+
+    private void release(NewRecord record) {
+        window.leave(record.bytes());
+        memory.resize(window.heapBytes());
     }
 
     private void publish(
@@ -163,8 +213,7 @@ final class SocketPublisher {
     private void publish(TopicImage topic, long seq, NewRecord record) {
         memory.resize(window.heapBytes());
         shared.loop().publisher().write(topic, List.of(record)).onSuccess(results -> {
-            window.leave(record.bytes());
-            memory.resize(window.heapBytes());
+            release(record);
             Publisher.Result result = results.get(0);
             ErrorCode error = result.error();
             shared.loop().metrics().published(error == null ? 1 : 0, error == null ? 0 : 1);

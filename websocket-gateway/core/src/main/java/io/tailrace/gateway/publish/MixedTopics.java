@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.publish;
+
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.lookup.LookupCall.FindStrays;
+import io.tailrace.gateway.lookup.LookupCall.Strays;
+import io.tailrace.gateway.lookup.Lookups;
+import io.tailrace.log.LogConfig;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.CompositeFuture;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Knows which compacted topics are <i>mixed</i>: they have {@linkplain FindStrays strays}, because of another partitioner or
+ * of added partitions. Only writes to those must look up their keys. A topic stays mixed until it grows or the nodes restart.
+ *
+ * <p>Thread-safe. Futures complete on the caller's context, and never fail.
+ */
+public final class MixedTopics {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MixedTopics.class);
+
+    /** How long a write trusts that a topic is not mixed. At worst it adds a copy of its key, which hides the other. */
+    private static final long WRITE_TRUST_MS = 250;
+
+    /** The same for a deletion, which would miss a copy. It only lets a burst share one survey. */
+    private static final long DELETE_TRUST_MS = 10;
+
+    /** Writes wait this long for a survey, and after that for none during {@link #SILENCE_MS}. */
+    private static final long TIMEOUT_MS = 5_000;
+
+    private static final long SILENCE_MS = 30_000;
+
+    private final VertxInternal vertx;
+    private final MetadataView metadata;
+    private final Lookups lookups;
+    private final Function<TopicImage, LogConfig> configs;
+    private final Map<Uuid, Boolean> compacted = new ConcurrentHashMap<>();
+    private final Map<Uuid, Survey> surveys = new ConcurrentHashMap<>();
+
+    /** @param configs returns the effective configuration of a topic */
+    public MixedTopics(Vertx vertx, MetadataView metadata, Lookups lookups, Function<TopicImage, LogConfig> configs) {
+        this.vertx = (VertxInternal) vertx;
+        this.metadata = metadata;
+        this.lookups = lookups;
+        this.configs = configs;
+        metadata.onChange(image -> {
+            compacted.clear();
+            surveys.keySet().retainAll(image.topicNames().keySet());
+        });
+    }
+
+    /** Returns true if writes follow the keys of this topic. */
+    boolean appliesTo(TopicImage topic) {
+        return topic.partitions().size() > 1
+                && compacted.computeIfAbsent(topic.id(), id -> !Topic.isInternal(topic.name())
+                        && configs.apply(metadata.image().topic(id).orElse(topic)).compaction().compacts()
+                        );
+    }
+
+    /** The future is already complete while writes keep coming, because the next survey runs ahead of them. */
+    Future<Boolean> isMixed(TopicImage topic, boolean isForDeletion) {
+        int count = topic.partitions().size();
+        Survey survey = surveys.compute(topic.id(), (id, known) -> known != null && known.checkedUntil.length >= count ? known : new Survey(count));
+        return survey.ask(topic, isForDeletion ? DELETE_TRUST_MS : WRITE_TRUST_MS);
+    }
+
+    /** Asks the leaders of one topic. */
+    private final class Survey {
+        private final long[] checkedUntil;
+        private final List<Promise<Boolean>> waiting = new ArrayList<>();
+        private long answeredMs = SteadyClock.nowMs() - SILENCE_MS;
+        private boolean isRunning;
+        private boolean isMixed;
+
+        Survey(int partitionCount) {
+            checkedUntil = new long[partitionCount];
+        }
+
+        synchronized Future<Boolean> ask(TopicImage topic, long trustMs) {
+            long ageMs = SteadyClock.nowMs() - answeredMs;
+            if (!isMixed && !isRunning && ageMs > trustMs / 2) {
+                isRunning = true;
+                vertx.runOnContext(unlocked -> run(topic));
+            }
+            if (isMixed || ageMs <= trustMs) {
+                return Future.succeededFuture(isMixed);
+            }
+            waiting.add(vertx.promise());
+            return waiting.getLast().future();
+        }
+
+        private void run(TopicImage topic) {
+            // A client may resend its record at any node, so none follows keys before all can.
+            if (!ReleaseLevel.isReachedByAll(ReleaseLevel.V0_7, metadata.image())) {
+                end(true);
+                return;
+            }
+            List<Future<Strays>> responses = new ArrayList<>();
+            byLeader(topic).forEach((leader, offsets) -> responses.add(
+                    lookups.findStrays(leader, topic, new FindStrays(topic.id(), checkedUntil.length, offsets)).map(this::take)));
+            Promise<CompositeFuture> all = vertx.promise();
+            Future.join(responses).onComplete(all);
+            all.future()
+                    .onFailure(failure -> LOG.debug("not all leaders of {} have checked its keys", topic.name(), failure))
+                    .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                    .onComplete(done -> end(responses.stream().allMatch(Future::isComplete)));
+        }
+
+        private synchronized Map<Integer, Map<Integer, Long>> byLeader(TopicImage topic) {
+            Map<Integer, Map<Integer, Long>> offsets = new HashMap<>();
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                offsets.computeIfAbsent(topic.partitions().get(partition).leader(), first -> new HashMap<>()).put(partition, checkedUntil[partition]);
+            }
+            return offsets;
+        }
+
+        private synchronized Strays take(Strays response) {
+            isMixed |= response.isFound();
+            response.checkedUntil().forEach((partition, offset) -> checkedUntil[partition] = offset);
+            return response;
+        }
+
+        private void end(boolean isInTime) {
+            List<Promise<Boolean>> answered;
+            boolean result;
+            synchronized (this) {
+                isRunning = false;
+                answeredMs = SteadyClock.nowMs() + (isInTime ? 0 : SILENCE_MS);
+                result = isMixed;
+                answered = List.copyOf(waiting);
+                waiting.clear();
+            }
+            answered.forEach(promise -> promise.complete(result));
+        }
+    }
+}
