@@ -186,8 +186,8 @@ public final class OnePartition implements MetadataView {
         public final AtomicLong ownReads = new AtomicLong();
 
         final KeyIndexes indexes;
-        public final Later loop = Later.on(((VertxInternal) vertx).createEventLoopContext());
-        public final Tails subscribers;
+        private final Later loop = Later.on(((VertxInternal) vertx).createEventLoopContext());
+
         private final ReadServer reads;
         private final Map<Integer, ReadLink> links = new ConcurrentHashMap<>();
         private final int id;
@@ -208,7 +208,7 @@ public final class OnePartition implements MetadataView {
             WorkerExecutor workers = new Workers(vertx.createSharedWorkerExecutor("reads", 1));
             RecentReads recent = new RecentReads(any -> LogConfig.DEFAULT, MemoryAccount.fixed(0));
             this.reads = new ReadServer(this, recent, OnePartition.this, workers, loop, memory.plan());
-            this.subscribers = new Tails(tails, this, workers, loop, memory);
+            Tails unused = new Tails(tails, this, workers, loop, memory); // gives the readers an event loop
         }
 
         @Override

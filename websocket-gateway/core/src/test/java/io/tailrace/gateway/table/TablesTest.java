@@ -3,7 +3,10 @@ package io.tailrace.gateway.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.gateway.lookup.OnePartition;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Partitions;
@@ -11,12 +14,14 @@ import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,6 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The tables of a node when their log fails or their memory runs out. */
 @Timeout(60)
@@ -102,6 +109,57 @@ final class TablesTest {
         log.append("k7", "changed");
         assertThat(client.next()).contains("changed");
         assertThat(gateway.receivedBytes).hasValueLessThan(1_200);
+    }
+
+    @Test
+    void allTablesOfANodeShareOneReadOfEachRecord() throws Exception {
+        List<Client> clients = Stream.of("{\"json\":{\"a\":1}}", "{\"json\":{\"b\":1}}", "{\"key\":\"k\"}", "{}").map(Client::new).toList();
+        for (Client client : clients) {
+            client.until("live");
+        }
+        long ownReads = gateway.ownReads.get();
+
+        log.append("k", "{\"a\":1,\"b\":1,\"c\":\"" + "x".repeat(10_000) + "\"}");
+        for (Client client : clients) {
+            client.until("xxx");
+        }
+
+        // A table reads on its own if the machine delays the tail.
+        assertThat(gateway.ownReads.get() - ownReads).isLessThan(clients.size());
+        assertThat(gateway.receivedBytes).hasValueLessThan(10_500 * (1 + gateway.ownReads.get() - ownReads));
+    }
+
+    @Test
+    void aTableWithoutMemoryForTheTailsReadsMissesNothing() throws Exception {
+        Client client = new Client("{\"keyPrefix\":\"k\"}");
+        client.until("live");
+        MemoryAccount reads = GatewayMemory.of(vertx).plan().account(MemoryUse.TABLE_READS);
+
+        for (int i = 0; i < 10; i++) {
+            reads.set(i % 4 < 2 ? reads.maxBytes() : 0);
+            log.append("other", "x");
+            log.append("k" + i, "value" + i);
+            assertThat(client.until("value" + i)).doesNotContain("reset");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTokenResumesOverOmittedKeysButNotOverCompactedOnes(boolean isCompacted) throws Exception {
+        log.append("k", "first");
+        Client online = new Client("{\"key\":\"k\"}");
+        String token = new JsonObject("{" + online.until("live")).getString("token");
+        synchronized (log) {
+            log.append("other", "x");
+            log.append("k", "second");
+            log.compact(isCompacted ? 1 : -1);
+        }
+        online.until("second");
+
+        Client returning = new Client("{\"key\":\"k\"}");
+        returning.bookmark = new TableReader.Bookmark(token);
+
+        assertThat(returning.until("second").contains("reset")).isEqualTo(isCompacted);
     }
 
     @Test
