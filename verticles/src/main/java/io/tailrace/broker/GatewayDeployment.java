@@ -171,7 +171,8 @@ final class GatewayDeployment {
                 topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
         DurableStreams streams = startStreams(
                 logs, configs, metadata, keys.atThisNode(), telling.gateway().durableStreams());
-        TailReaders tails = new TailReaders(config.node().shards(), id -> metadata.image().topic(id).isPresent());
+        TailReaders tails = new TailReaders(
+                config.node().shards(), id -> metadata.image().topic(id).isPresent());
         Tables tables = tables(logs, tails, keys, metadata, configs);
         followers.set(new Followers(indexes, keys, tables, revocations, streams, peers.reads()));
         RecentReads recent = new RecentReads(configs, memory.account(MemoryUse.RECENT_READS));
@@ -193,7 +194,8 @@ final class GatewayDeployment {
                 startMoves(metadata, users.audience()),
                 tails,
                 recent,
-                keys, new MixedTopics(vertx, metadata, keys, configs),
+                keys,
+                new MixedTopics(vertx, metadata, keys, configs),
                 tables,
                 streams,
                 users,
@@ -257,7 +259,11 @@ final class GatewayDeployment {
     }
 
     private Tables tables(
-            LogShards logs, TailReaders tails, Lookups keys, MetadataView metadata, Function<TopicImage, LogConfig> configs) {
+            LogShards logs,
+            TailReaders tails,
+            Lookups keys,
+            MetadataView metadata,
+            Function<TopicImage, LogConfig> configs) {
         return new Tables(
                 vertx,
                 new Tables.Dependencies(logs, tails, keys, metadata, topic -> configs.apply(topic)

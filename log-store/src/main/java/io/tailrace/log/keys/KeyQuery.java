@@ -19,10 +19,18 @@ import org.jspecify.annotations.Nullable;
  *     {@code isLastOfKey} only save work, and an index may ignore both
  */
 public record KeyQuery(
-        Set<ByteBuffer> keys, Set<ByteBuffer> prefixes, long from, long until, boolean newestFirst, int limit, boolean isLastOfKey, @Nullable Predicate<ByteBuffer> isKnown) {
+        Set<ByteBuffer> keys,
+        Set<ByteBuffer> prefixes,
+        long from,
+        long until,
+        boolean newestFirst,
+        int limit,
+        boolean isLastOfKey,
+        @Nullable Predicate<ByteBuffer> isKnown) {
 
     /** Creates a query for all offsets of the keys. */
-    public KeyQuery(Set<ByteBuffer> keys, Set<ByteBuffer> prefixes, long from, long until, boolean newestFirst, int limit) {
+    public KeyQuery(
+            Set<ByteBuffer> keys, Set<ByteBuffer> prefixes, long from, long until, boolean newestFirst, int limit) {
         this(keys, prefixes, from, until, newestFirst, limit, false, null);
     }
 }

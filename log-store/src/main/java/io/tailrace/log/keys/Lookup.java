@@ -63,7 +63,10 @@ final class Lookup {
     private void addLast(ByteBuffer key, long offset) {
         lastOffsets.merge(key, offset, Math::max);
         if (lastOffsets.size() / 2 >= query.limit()) {
-            long[] sorted = lastOffsets.values().stream().mapToLong(Long::longValue).sorted().toArray();
+            long[] sorted = lastOffsets.values().stream()
+                    .mapToLong(Long::longValue)
+                    .sorted()
+                    .toArray();
             lastOffsets.values().removeIf(it -> it < sorted[sorted.length - query.limit()]);
         }
     }
@@ -128,7 +131,8 @@ final class Lookup {
             boolean hasEntry = leaf.next();
             boolean isFirstLeaf = hasEntry && leaf.compareTo(term.bytes(), term.bytes().length, query.from()) <= 0;
             for (; hasEntry && leaf.compareTo(lastTerm, lastTerm.length, query.until()) < 0; hasEntry = leaf.next()) {
-                if (term.matches(leaf.term(), leaf.termLength()) && offer(leaf.term(), 0, leaf.termLength(), leaf.offset())) {
+                if (term.matches(leaf.term(), leaf.termLength())
+                        && offer(leaf.term(), 0, leaf.termLength(), leaf.offset())) {
                     found++;
                 }
             }

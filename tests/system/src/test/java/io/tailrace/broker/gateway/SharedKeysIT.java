@@ -35,7 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SharedKeysIT {
 
     private static final int PARTITIONS = 6;
-    private static final List<String> KEYS = IntStream.range(0, 30).mapToObj(i -> "order-" + i).toList();
+    private static final List<String> KEYS =
+            IntStream.range(0, 30).mapToObj(i -> "order-" + i).toList();
 
     @TempDir
     static Path dir;
@@ -65,7 +66,8 @@ final class SharedKeysIT {
             put(way, crc32(key), key, "open");
         }
 
-        assertThat(publish(way, way, "'paid'")).isEqualTo(KEYS.stream().map(SharedKeysIT::crc32).toList());
+        assertThat(publish(way, way, "'paid'"))
+                .isEqualTo(KEYS.stream().map(SharedKeysIT::crc32).toList());
         assertThat(copies(way)).hasSameSizeAs(KEYS).containsOnly("paid");
 
         for (String key : KEYS) {
@@ -79,7 +81,8 @@ final class SharedKeysIT {
     void aDeletionNoticesThatAnotherPartitionerHasJoined() throws Exception {
         broker.topic("java", PARTITIONS, "cleanup.policy", "compact");
         for (String value : List.of("'a'", "null", "'requested'")) {
-            assertThat(publish("session", "java", value)).isEqualTo(KEYS.stream().map(SharedKeysIT::murmur2).toList());
+            assertThat(publish("session", "java", value))
+                    .isEqualTo(KEYS.stream().map(SharedKeysIT::murmur2).toList());
         }
 
         for (String key : KEYS) {
@@ -94,7 +97,8 @@ final class SharedKeysIT {
         broker.topic("events", PARTITIONS);
         broker.produce(KEYS.size(), i -> new ProducerRecord<>("events", crc32(KEYS.get(i)), KEYS.get(i), "x"));
 
-        assertThat(publish("http", "events", "'y'")).isEqualTo(KEYS.stream().map(SharedKeysIT::murmur2).toList());
+        assertThat(publish("http", "events", "'y'"))
+                .isEqualTo(KEYS.stream().map(SharedKeysIT::murmur2).toList());
     }
 
     /** A new session id with an old producer is what another node sees of a client whose answers were lost. */
@@ -131,7 +135,9 @@ final class SharedKeysIT {
             send(second, 10, topic, "later", "'not lost'");
             assertThat(partitionsOfAnswers(second, 3)).containsExactly(0, 1, 0);
         }
-        assertThat(broker.readAll(topic, PARTITIONS)).extracting(ConsumerRecord::value).containsOnlyOnce("once", "not lost");
+        assertThat(broker.readAll(topic, PARTITIONS))
+                .extracting(ConsumerRecord::value)
+                .containsOnlyOnce("once", "not lost");
     }
 
     private static int crc32(String key) {
@@ -158,7 +164,9 @@ final class SharedKeysIT {
     /** Writes a value to all keys, and returns their partitions. */
     private static List<Integer> publish(String way, String topic, String value) throws Exception {
         if (way.equals("http")) {
-            List<String> records = KEYS.stream().map(key -> "{'key':'" + key + "','value':" + value + "}").toList();
+            List<String> records = KEYS.stream()
+                    .map(key -> "{'key':'" + key + "','value':" + value + "}")
+                    .toList();
             return issuer.post("/v1/topics/" + topic + "/records", records.toString()).getJsonArray("results").stream()
                     .map(it -> ((JsonObject) it).getInteger("partition"))
                     .toList();
@@ -182,7 +190,8 @@ final class SharedKeysIT {
     }
 
     private static void send(Socket socket, int seq, String topic, String key, String value) {
-        TokenIssuer.send(socket, "{'type':'pub','seq':%d,'topic':'%s','key':'%s','value':%s}".formatted(seq, topic, key, value));
+        TokenIssuer.send(
+                socket, "{'type':'pub','seq':%d,'topic':'%s','key':'%s','value':%s}".formatted(seq, topic, key, value));
     }
 
     private static List<Integer> partitionsOfAnswers(Socket socket, int count) throws Exception {

@@ -161,7 +161,7 @@ public final class LogReads {
     private Future<ReadOutcome<Buffer>> skipOtherKeys(
             PartitionKey partition, Filter filter, ReadOutcome<Buffer> outcome) {
         if (!(outcome instanceof ReadOutcome.Found<Buffer>(Chunk<Buffer> chunk, LogEnd end, boolean isUnfinished))
- || isUnfinished
+                || isUnfinished
                 || chunk.recordCount() >= FEW_MATCHES
                 || end.offset() - chunk.next().offset() < FAR_BEHIND) {
             return Future.succeededFuture(outcome);
@@ -189,19 +189,28 @@ public final class LogReads {
     }
 
     /** Serves a group from the rest of an earlier read, if the leader's offsets confirm it. Otherwise the group reads anew. */
-    private Future<Map<Reader, ReadOutcome<Buffer>>> readRest(PartitionKey partition, Backlog.Group group, UnfinishedReads.Rest rest) {
+    private Future<Map<Reader, ReadOutcome<Buffer>>> readRest(
+            PartitionKey partition, Backlog.Group group, UnfinishedReads.Rest rest) {
         Callable<BacklogDecoder.Pass> work = () -> decode(partition, group, List.of(rest.excerpt()));
         return logs.offsets(startAndEnd(partition))
                 .compose(ends -> {
-                    if (!rest.isConfirmedBy(ends.getFirst(), ends.getLast(), group.first().from())) {
-                        return Future.<Map<Reader, ReadOutcome<Buffer>>>failedFuture("the log does not confirm the kept read");
+                    if (!rest.isConfirmedBy(
+                            ends.getFirst(), ends.getLast(), group.first().from())) {
+                        return Future.<Map<Reader, ReadOutcome<Buffer>>>failedFuture(
+                                "the log does not confirm the kept read");
                     }
-                    return RegistryLag.retrying(() -> workers.executeBlocking(work, false)).map(pass -> {
-                        if (pass.chunks().values().stream().noneMatch(it -> rest.excerpt().holds(it.next()))) {
-                            unfinished.remove(partition, rest);
-                        }
-                        return outcomes(group, pass, new LogEnd.Exact(ends.getLast().offset()), rest.excerpt());
-                    });
+                    return RegistryLag.retrying(() -> workers.executeBlocking(work, false))
+                            .map(pass -> {
+                                if (pass.chunks().values().stream()
+                                        .noneMatch(it -> rest.excerpt().holds(it.next()))) {
+                                    unfinished.remove(partition, rest);
+                                }
+                                return outcomes(
+                                        group,
+                                        pass,
+                                        new LogEnd.Exact(ends.getLast().offset()),
+                                        rest.excerpt());
+                            });
                 })
                 .recover(unconfirmed -> {
                     unfinished.remove(partition, rest);
@@ -293,18 +302,37 @@ public final class LogReads {
                         .ifPresent(topic -> recent.offer(topic, partition, decoded.read, later));
             }
             UnfinishedReads.Rest rest = decoded.rest;
-            return outcomes(group, decoded.pass, result.end(), rest != null && unfinished.add(partition, rest) ? rest.excerpt() : null);
+            return outcomes(
+                    group,
+                    decoded.pass,
+                    result.end(),
+                    rest != null && unfinished.add(partition, rest) ? rest.excerpt() : null);
         });
     }
 
-    private UnfinishedReads.@Nullable Rest restOf(PartitionKey partition, Backlog.Group group, BacklogDecoder.Pass pass, List<Excerpt> excerpts, boolean isWhole, int leaderEpoch) {
+    private UnfinishedReads.@Nullable Rest restOf(
+            PartitionKey partition,
+            Backlog.Group group,
+            BacklogDecoder.Pass pass,
+            List<Excerpt> excerpts,
+            boolean isWhole,
+            int leaderEpoch) {
         Chunk<Buffer> chunk = pass.chunks().get(group.first());
-        Excerpt read = chunk == null || group.first().view().showsBatches() ? null : UnfinishedReads.worthKeeping(excerpts, chunk);
-        if (chunk == null || read == null || metadata.image().topic(partition.topicId()).filter(recent::mayKeep).isEmpty()) {
+        Excerpt read = chunk == null || group.first().view().showsBatches()
+                ? null
+                : UnfinishedReads.worthKeeping(excerpts, chunk);
+        if (chunk == null
+                || read == null
+                || metadata.image()
+                        .topic(partition.topicId())
+                        .filter(recent::mayKeep)
+                        .isEmpty()) {
             return null;
         }
-        Set<View> views = isWhole ? Set.of() : group.readers().stream().map(Reader::view).collect(Collectors.toSet());
-        return new UnfinishedReads.Rest(unfinished.unpack(read, chunk), chunk.next().offset(), leaderEpoch, views);
+        Set<View> views =
+                isWhole ? Set.of() : group.readers().stream().map(Reader::view).collect(Collectors.toSet());
+        return new UnfinishedReads.Rest(
+                unfinished.unpack(read, chunk), chunk.next().offset(), leaderEpoch, views);
     }
 
     private static BacklogDecoder.Pass decode(PartitionKey partition, Backlog.Group group, List<Excerpt> excerpts) {
@@ -330,7 +358,13 @@ public final class LogReads {
         }
         Map<Reader, ReadOutcome<Buffer>> outcomes =
                 HashMap.newHashMap(pass.chunks().size());
-        pass.chunks().forEach((reader, chunk) -> outcomes.put(reader, new ReadOutcome.Found<>(chunk, visibleEnd, kept != null && kept.sizeBytes() > SHARED_BYTES && kept.holds(chunk.next()))));
+        pass.chunks()
+                .forEach((reader, chunk) -> outcomes.put(
+                        reader,
+                        new ReadOutcome.Found<>(
+                                chunk,
+                                visibleEnd,
+                                kept != null && kept.sizeBytes() > SHARED_BYTES && kept.holds(chunk.next()))));
         return outcomes;
     }
 

@@ -108,7 +108,9 @@ public final class ReadMessages {
                 long id,
                 Read.Result read,
                 ByteBuffer batches,
-                long keysVersion, boolean isGapless, List<Read.AbortedTransaction> aborted) {
+                long keysVersion,
+                boolean isGapless,
+                List<Read.AbortedTransaction> aborted) {
             return new Found(
                     id,
                     read.error(),
@@ -120,7 +122,8 @@ public final class ReadMessages {
                     read.logStartOffset(),
                     aborted,
                     Optional.ofNullable(read.diverging()),
-                    read.isEndUnknown(), isGapless);
+                    read.isEndUnknown(),
+                    isGapless);
         }
 
         static Found withoutRecords(long id, Read.Result read) {
@@ -148,7 +151,8 @@ public final class ReadMessages {
                                     aborted,
                                     diverging.orElse(null))
                             .withUnknownEnd(isEndUnknown),
-                    keysVersion, isGapless);
+                    keysVersion,
+                    isGapless);
         }
     }
 }

@@ -160,14 +160,16 @@ public final class ReadServer {
                                         .topic(task.partition().topicId())
                                         .ifPresent(
                                                 topic -> recent.offer(topic, task.partition(), it.read, home.later()));
-                                boolean isGapless = it.read.isGapless() && kept.stream().allMatch(Excerpt::isGapless);
-session.send(Found.of(task.id(), result, it.selection.get(), 0, isGapless, List.of()));
+                                boolean isGapless =
+                                        it.read.isGapless() && kept.stream().allMatch(Excerpt::isGapless);
+                                session.send(Found.of(task.id(), result, it.selection.get(), 0, isGapless, List.of()));
                             } else if (kept.isEmpty()) {
                                 session.send(Found.of(
                                         task.id(),
                                         result,
                                         it.stored,
-                                        KeyedResult.ALL_KEYS, false,
+                                        KeyedResult.ALL_KEYS,
+                                        false,
                                         SharedScans.aborted(result)));
                             } else {
                                 fetch(session, task, List.of());

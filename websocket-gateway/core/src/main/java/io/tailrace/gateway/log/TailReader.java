@@ -271,8 +271,11 @@ final class TailReader {
     private Future<Pass> decode(Position at, Read.Result result, Supplier<ByteBuffer> copy) {
         List<Read.AbortedTransaction> aborted = Objects.requireNonNullElse(result.aborted(), List.of());
         if (!topic.hasViews()) {
-            Supplier<Pass> skip = () -> new Pass(new Excerpt(at, aborted, copy.get()).end(), Map.of(), Map.of(), Map.of());
-            return TailHome.isSmall(result.records()) ? TailHome.inline(skip) : home.unpack(skip, result.records().sizeBytes());
+            Supplier<Pass> skip =
+                    () -> new Pass(new Excerpt(at, aborted, copy.get()).end(), Map.of(), Map.of(), Map.of());
+            return TailHome.isSmall(result.records())
+                    ? TailHome.inline(skip)
+                    : home.unpack(skip, result.records().sizeBytes());
         }
         Supplier<SharedDecoder> decoder = () -> new SharedDecoder(partition, topic.interests(), at, CHUNK, aborted);
         try {

@@ -96,11 +96,14 @@ final class UnfinishedReads {
         }
         long number = ++lastNumber;
         partitions.computeIfAbsent(partition, first -> new HashMap<>()).put(number, rest);
-        later.after(TimeUnit.MILLISECONDS.toNanos(RecentReads.MAX_AGE_MS), () -> removeIf(partition, it -> it.getKey() == number));
+        later.after(
+                TimeUnit.MILLISECONDS.toNanos(RecentReads.MAX_AGE_MS),
+                () -> removeIf(partition, it -> it.getKey() == number));
         return true;
     }
 
-    @Nullable Rest find(PartitionKey partition, Backlog.Group group) {
+    @Nullable
+    Rest find(PartitionKey partition, Backlog.Group group) {
         for (Rest rest : partitions.getOrDefault(partition, Map.of()).values()) {
             if (rest.serves(group)) {
                 return rest;
@@ -115,7 +118,9 @@ final class UnfinishedReads {
 
     private void removeIf(PartitionKey partition, Predicate<Map.Entry<Long, Rest>> test) {
         partitions.computeIfPresent(partition, (same, rests) -> {
-            rests.entrySet().stream().filter(test).forEach(it -> memory.add(-it.getValue().excerpt.sizeBytes()));
+            rests.entrySet().stream()
+                    .filter(test)
+                    .forEach(it -> memory.add(-it.getValue().excerpt.sizeBytes()));
             rests.entrySet().removeIf(test);
             return rests.isEmpty() ? null : rests;
         });

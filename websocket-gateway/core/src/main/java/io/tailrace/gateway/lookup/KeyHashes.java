@@ -19,14 +19,15 @@ public record KeyHashes(long id, ByteBuffer hashes, List<Integer> prefixLengths)
     private static final int FNV_BASIS = 0x811c9dc5;
     private static final int FNV_PRIME = 0x01000193;
 
-    public static KeyHashes of( Collection<ByteBuffer> keys, Collection<ByteBuffer> prefixes) {
+    public static KeyHashes of(Collection<ByteBuffer> keys, Collection<ByteBuffer> prefixes) {
         ByteBuffer hashes = ByteBuffer.allocate(Integer.BYTES * (keys.size() + prefixes.size()));
         IntStream.concat(
                         keys.stream().mapToInt(it -> ~hash(FNV_BASIS, it, 0, it.remaining())),
                         prefixes.stream().mapToInt(it -> hash(FNV_BASIS, it, 0, it.remaining())))
                 .sorted()
                 .forEach(hashes::putInt);
-        return new KeyHashes(0,
+        return new KeyHashes(
+                0,
                 hashes.flip(),
                 prefixes.stream().map(ByteBuffer::remaining).distinct().sorted().toList());
     }

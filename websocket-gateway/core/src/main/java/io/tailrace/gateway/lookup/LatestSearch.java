@@ -81,7 +81,7 @@ final class LatestSearch {
         this.from = call.from();
         this.until = call.until();
         this.missingKeys = new HashSet<>(call.keys());
-        this.selected = hasTerms() ? List.of(KeyHashes.of( call.keys(), call.prefixes())) : List.of();
+        this.selected = hasTerms() ? List.of(KeyHashes.of(call.keys(), call.prefixes())) : List.of();
     }
 
     Future<Latest> run() {
@@ -132,7 +132,14 @@ final class LatestSearch {
     private Future<Void> followIndex() {
         boolean isLastOfKey = !call.prefixes().isEmpty() && !needsOlderHits;
         int limit = isLastOfKey ? MAX_HITS : Math.clamp(missingKeys.size(), minHits, MAX_HITS);
-        KeyQuery query = new KeyQuery(Set.copyOf(missingKeys), Set.copyOf(call.prefixes()), from, until, true, limit, isLastOfKey,
+        KeyQuery query = new KeyQuery(
+                Set.copyOf(missingKeys),
+                Set.copyOf(call.prefixes()),
+                from,
+                until,
+                true,
+                limit,
+                isLastOfKey,
                 lastOffsets.isEmpty() ? null : key -> lastOffsets.containsKey(text(key)));
         return indexes.lookUp(Map.of(call.partition(), query), INDEX_WAIT_MS).compose(found -> {
             KeyLookups.Indexed indexed = found.get(call.partition());
@@ -214,10 +221,7 @@ final class LatestSearch {
         }
         if (KeyHashes.selects(selected, key)) {
             int before = lastOffsets.size();
-            lastOffsets.merge(
-                    text(key),
-                    record.offset(),
-                    Math::max);
+            lastOffsets.merge(text(key), record.offset(), Math::max);
             if (lastOffsets.size() > before) {
                 missingKeys.remove(key);
                 heapBytes += ENTRY_BYTES + record.keySize();

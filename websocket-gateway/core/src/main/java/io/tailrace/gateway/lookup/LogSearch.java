@@ -453,7 +453,7 @@ public final class LogSearch {
                         ? PackedOffsets.NONE
                         : PackedOffsets.of(
                                 hits.stream().mapToLong(Long::longValue).toArray());
-                List<KeyHashes> wanted = List.of(KeyHashes.of( scope.keys(), scope.beginnings()));
+                List<KeyHashes> wanted = List.of(KeyHashes.of(scope.keys(), scope.beginnings()));
                 SearchScan.Part part = part(held);
                 return keys.select(new Select(
                                 partition, at, piece.until(), offsets, wanted, ValueFilter.ALL, MAX_READ_BYTES, 0, 0))

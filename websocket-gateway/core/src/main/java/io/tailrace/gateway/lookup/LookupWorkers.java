@@ -56,7 +56,11 @@ final class LookupWorkers {
         this.indexes = indexes;
         this.searches = searches;
         this.lanes = WorkerLanes.create(vertx, "tailrace-lookups", laneCount).stream()
-                .map(context -> new Lane(context, new Turns(context, MAX_WALKS_PER_LANE), new HashMap<>(), new StraySearch(context, deps, new Turns(context, MAX_STRAY_WALKS_PER_LANE))))
+                .map(context -> new Lane(
+                        context,
+                        new Turns(context, MAX_WALKS_PER_LANE),
+                        new HashMap<>(),
+                        new StraySearch(context, deps, new Turns(context, MAX_STRAY_WALKS_PER_LANE))))
                 .toList();
     }
 

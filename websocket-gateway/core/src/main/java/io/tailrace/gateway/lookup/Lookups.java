@@ -128,8 +128,7 @@ public final class Lookups implements KeyLookups {
                 leader,
                 partition,
                 () -> workers.select(call),
-                () -> ask(leader, partition, call, call.waitMs())
-                        .map(Selected.class::cast),
+                () -> ask(leader, partition, call, call.waitMs()).map(Selected.class::cast),
                 () -> select(call));
     }
 
@@ -147,7 +146,9 @@ public final class Lookups implements KeyLookups {
 
     /** Asks the node that leads the call's partitions. It fails if one of them gets another leader meanwhile. */
     public Future<Strays> findStrays(int leader, TopicImage topic, FindStrays call) {
-        Set<PartitionKey> partitions = call.checkedUntil().keySet().stream().map(it -> PartitionKey.of(topic, it)).collect(Collectors.toSet());
+        Set<PartitionKey> partitions = call.checkedUntil().keySet().stream()
+                .map(it -> PartitionKey.of(topic, it))
+                .collect(Collectors.toSet());
         return atLeader(
                 leader,
                 partitions,

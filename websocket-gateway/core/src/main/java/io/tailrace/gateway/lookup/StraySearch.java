@@ -99,7 +99,8 @@ final class StraySearch {
         Search search = searchOf(call);
         List<Cursor> cursors = new ArrayList<>();
         call.checkedUntil().forEach((partition, offset) -> {
-            Cursor cursor = search.cursors.computeIfAbsent(partition, first -> new Cursor(search, PartitionKey.of(topic, partition)));
+            Cursor cursor = search.cursors.computeIfAbsent(
+                    partition, first -> new Cursor(search, PartitionKey.of(topic, partition)));
             cursor.checkedUntil = Math.max(cursor.checkedUntil, offset);
             cursors.add(cursor);
         });
@@ -110,7 +111,10 @@ final class StraySearch {
                         .filter(i -> ends.get(i).error() == Errors.NONE)
                         .mapToObj(i -> check(cursors.get(i), ends.get(i).offset()))
                         .toList()))
-                .map(done -> new Strays(search.isFound, cursors.stream().collect(Collectors.toMap(it -> it.partition.partition(), it -> it.checkedUntil))));
+                .map(done -> new Strays(
+                        search.isFound,
+                        cursors.stream()
+                                .collect(Collectors.toMap(it -> it.partition.partition(), it -> it.checkedUntil))));
     }
 
     private Search searchOf(FindStrays call) {
@@ -128,7 +132,8 @@ final class StraySearch {
         long newest = Math.max(cursor.end, end - NEWEST_OFFSETS);
         cursor.checkedUntil = Math.min(cursor.checkedUntil, end); // the log may have been truncated
         cursor.end = end;
-        Future<?> oldest = behind.contains(cursor) ? Future.succeededFuture() : read(cursor, cursor.checkedUntil, maxBytes);
+        Future<?> oldest =
+                behind.contains(cursor) ? Future.succeededFuture() : read(cursor, cursor.checkedUntil, maxBytes);
         return oldest.compose(done -> {
             if (cursor.isBehind() && behind.add(cursor) && behind.size() == 1) {
                 context.setTimer(PAUSE_MS, due -> continueInBackground());
@@ -141,7 +146,10 @@ final class StraySearch {
     private void continueInBackground() {
         Cursor cursor = behind.getFirst();
         long from = cursor.checkedUntil;
-        boolean leads = cursor.partition.in(metadata.image()).filter(it -> it.leader() == nodeId).isPresent();
+        boolean leads = cursor.partition
+                .in(metadata.image())
+                .filter(it -> it.leader() == nodeId)
+                .isPresent();
         read(cursor, leads ? from : cursor.end, STEP_BYTES).onSuccess(done -> {
             behind.remove(cursor);
             if (cursor.isBehind() && cursor.checkedUntil > from) {
@@ -163,14 +171,18 @@ final class StraySearch {
         LogWalk walk = new LogWalk(logs, cursor.partition, Position.at(from), cursor.end, ALL_OFFSETS, record -> {
             search.isFound |= record.hasKey()
                     && record.hasValue()
-                    && Partitions.OfKey.hash(Utils.toArray(record.key())) % search.partitionCount != cursor.partition.partition();
+                    && Partitions.OfKey.hash(Utils.toArray(record.key())) % search.partitionCount
+                            != cursor.partition.partition();
             boolean hasRoom = bytes[0] < maxBytes;
             bytes[0] += record.sizeInBytes();
             return hasRoom && !search.isFound;
         });
         return turns.run(walk::run).transform(walked -> {
             if (walked.failed()) {
-                LOG.debug("{}: a check of the keys failed; the next request repeats it", cursor.partition.topicPartition(), walked.cause());
+                LOG.debug(
+                        "{}: a check of the keys failed; the next request repeats it",
+                        cursor.partition.topicPartition(),
+                        walked.cause());
             } else if (from <= cursor.checkedUntil) {
                 cursor.checkedUntil = Math.max(cursor.checkedUntil, walk.next.offset());
             }

@@ -73,28 +73,35 @@ final class KeyCopies {
                 if (range.length() == 0) {
                     unread.remove(range.partition());
                 } else {
-                    queries.put(PartitionKey.of(topic, range.partition()), new KeyQuery(keys, Set.of(), range.from(), range.until(), true, 1));
+                    queries.put(
+                            PartitionKey.of(topic, range.partition()),
+                            new KeyQuery(keys, Set.of(), range.from(), range.until(), true, 1));
                 }
             }
             // One request to each leader rules out most partitions.
-            return lookups.find(queries, INDEX_WAIT_MS).compose(found -> Future.all(found.entrySet().stream()
-                    .map(it -> search(it.getKey(), Objects.requireNonNull(queries.get(it.getKey())), it.getValue()))
-                    .toList()));
+            return lookups.find(queries, INDEX_WAIT_MS)
+                    .compose(found -> Future.all(found.entrySet().stream()
+                            .map(it -> search(
+                                    it.getKey(), Objects.requireNonNull(queries.get(it.getKey())), it.getValue()))
+                            .toList()));
         });
     }
 
     private Future<?> search(PartitionKey partition, KeyQuery query, KeyHits hits) {
         return search(partition, query.from(), hits.offsets().isEmpty() ? hits.from() : query.until())
                 .map(done -> unread.remove(partition.partition()))
-                .onFailure(failure -> LOG.debug("{}: could not look up the keys of a write", partition.topicPartition(), failure))
+                .onFailure(failure ->
+                        LOG.debug("{}: could not look up the keys of a write", partition.topicPartition(), failure))
                 .otherwiseEmpty();
     }
 
     private Future<Void> search(PartitionKey partition, long from, long until) {
         return from >= until
                 ? Future.succeededFuture()
-                : lookups.findLatest(new FindLatest(partition, List.copyOf(resentValues.keySet()), List.of(), from, until))
-                        .compose(latest -> read(partition, latest.offsets()).compose(done -> search(partition, latest.restFrom(), latest.restUntil())));
+                : lookups.findLatest(
+                                new FindLatest(partition, List.copyOf(resentValues.keySet()), List.of(), from, until))
+                        .compose(latest -> read(partition, latest.offsets())
+                                .compose(done -> search(partition, latest.restFrom(), latest.restUntil())));
     }
 
     private Future<Void> read(PartitionKey partition, PackedOffsets offsets) {
@@ -104,7 +111,8 @@ final class KeyCopies {
         ValueFilter values = resentValues.values().stream().allMatch(Set::isEmpty) ? ValueFilter.NONE : ValueFilter.ALL;
         Select call = Select.at(partition, offsets.first(Integer.MAX_VALUE), values, RESPONSE_BYTES);
         return lookups.select(call).compose(selected -> {
-            SelectedRecords.forEach(selected.records(), (record, isValueOmitted) -> add(partition.partition(), record, isValueOmitted));
+            SelectedRecords.forEach(
+                    selected.records(), (record, isValueOmitted) -> add(partition.partition(), record, isValueOmitted));
             return selected.next().offset() > call.from().offset()
                     ? read(partition, offsets.from(selected.next().offset()))
                     : Future.failedFuture(Errors.OFFSET_NOT_AVAILABLE.exception());
@@ -114,7 +122,12 @@ final class KeyCopies {
     private void add(int partition, Record record, boolean isValueOmitted) {
         Set<ByteBuffer> resent = resentValues.get(record.key());
         if (resent != null) {
-            Copy copy = new Copy(partition, record.offset(), record.timestamp(), !record.hasValue() && !isValueOmitted, record.hasValue() && resent.contains(record.value()));
+            Copy copy = new Copy(
+                    partition,
+                    record.offset(),
+                    record.timestamp(),
+                    !record.hasValue() && !isValueOmitted,
+                    record.hasValue() && resent.contains(record.value()));
             copies.computeIfAbsent(ByteBuffer.wrap(Utils.toArray(record.key())), first -> new HashMap<>())
                     .merge(partition, copy, (one, other) -> one.offset > other.offset ? one : other);
         }

@@ -108,7 +108,8 @@ public final class KeyPlacement {
             return Future.succeededFuture(records);
         }
         return topics.isMixed(topic, records.stream().anyMatch(it -> it.value() == null))
-                .compose(isMixed -> isMixed ? new Run(topic, records, sender).start() : Future.succeededFuture(records));
+                .compose(
+                        isMixed -> isMixed ? new Run(topic, records, sender).start() : Future.succeededFuture(records));
     }
 
     private static boolean isByKey(NewRecord record) {
@@ -151,7 +152,8 @@ public final class KeyPlacement {
             this.records = records;
             this.partitions = new HashMap<>(sender.pending.get());
             records.stream().filter(KeyPlacement::isByKey).forEach(record -> {
-                Set<ByteBuffer> resent = keys.computeIfAbsent(keyOf(record), first -> sender.mayResend ? new HashSet<>() : Set.of());
+                Set<ByteBuffer> resent =
+                        keys.computeIfAbsent(keyOf(record), first -> sender.mayResend ? new HashSet<>() : Set.of());
                 byte[] value = record.value();
                 if (value == null) {
                     deletions.put(keyOf(record), record);
@@ -165,7 +167,9 @@ public final class KeyPlacement {
             Promise<Void> done = Promise.promise();
             placeNext(done);
             return done.future().map(placed -> records.stream()
-                    .map(it -> isByKey(it) ? in(it, Objects.requireNonNull(partitions.get(keyOf(it))), it.timestampMs()) : it)
+                    .map(it -> isByKey(it)
+                            ? in(it, Objects.requireNonNull(partitions.get(keyOf(it))), it.timestampMs())
+                            : it)
                     .toList());
         }
 
@@ -188,7 +192,9 @@ public final class KeyPlacement {
         private Future<Void> search(KeyCopies copies, Set<ByteBuffer> some) {
             return copies.search(logs).compose(searched -> {
                 boolean isEnough = copies.unread().isEmpty()
-                        || some.stream().noneMatch(key -> deletions.containsKey(key) || copies.of(key).isEmpty());
+                        || some.stream()
+                                .noneMatch(key -> deletions.containsKey(key)
+                                        || copies.of(key).isEmpty());
                 return isEnough || --attemptsLeft <= 0
                         ? Future.succeededFuture()
                         : vertx.timer(RETRY_MS).compose(due -> search(copies, some));
@@ -199,11 +205,15 @@ public final class KeyPlacement {
         private Future<Void> settle(KeyCopies copies, Set<ByteBuffer> some) {
             List<NewRecord> tombstones = new ArrayList<>();
             for (ByteBuffer key : some) {
-                int home = Partitions.OfKey.hash(Utils.toArray(key)) % topic.partitions().size();
+                int home = Partitions.OfKey.hash(Utils.toArray(key))
+                        % topic.partitions().size();
                 int chosen = partitions.computeIfAbsent(key, first -> choose(copies.of(key), home));
                 NewRecord deletion = deletions.get(key);
                 if (deletion != null && !copies.unread().isEmpty()) {
-                    return Future.failedFuture(new CopyRemainsException(copies.unread().first(), ErrorCode.UNAVAILABLE, "it is unavailable, or its keys are still being indexed"));
+                    return Future.failedFuture(new CopyRemainsException(
+                            copies.unread().first(),
+                            ErrorCode.UNAVAILABLE,
+                            "it is unavailable, or its keys are still being indexed"));
                 } else if (deletion != null) {
                     // With the timestamp of the copy that it replaces, a tombstone hides no more than that did.
                     copies.of(key).stream()
@@ -212,7 +222,10 @@ public final class KeyPlacement {
                 }
             }
             // The topic may reject old timestamps.
-            return write(tombstones).recover(rejected -> write(tombstones.stream().map(it -> in(it, it.partition(), NewRecord.NOW)).toList()));
+            return write(tombstones)
+                    .recover(rejected -> write(tombstones.stream()
+                            .map(it -> in(it, it.partition(), NewRecord.NOW))
+                            .toList()));
         }
 
         private Future<Void> write(List<NewRecord> tombstones) {

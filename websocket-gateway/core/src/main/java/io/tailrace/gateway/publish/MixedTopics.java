@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.publish;
 
+import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.lookup.LookupCall.FindStrays;
@@ -68,15 +69,20 @@ public final class MixedTopics {
     /** Returns true if writes follow the keys of this topic. */
     boolean appliesTo(TopicImage topic) {
         return topic.partitions().size() > 1
-                && compacted.computeIfAbsent(topic.id(), id -> !Topic.isInternal(topic.name())
-                        && configs.apply(metadata.image().topic(id).orElse(topic)).compaction().compacts()
-                        );
+                && compacted.computeIfAbsent(
+                        topic.id(),
+                        id -> !Topic.isInternal(topic.name())
+                                && configs.apply(metadata.image().topic(id).orElse(topic))
+                                        .compaction()
+                                        .compacts());
     }
 
     /** The future is already complete while writes keep coming, because the next survey runs ahead of them. */
     Future<Boolean> isMixed(TopicImage topic, boolean isForDeletion) {
         int count = topic.partitions().size();
-        Survey survey = surveys.compute(topic.id(), (id, known) -> known != null && known.checkedUntil.length >= count ? known : new Survey(count));
+        Survey survey = surveys.compute(
+                topic.id(),
+                (id, known) -> known != null && known.checkedUntil.length >= count ? known : new Survey(count));
         return survey.ask(topic, isForDeletion ? DELETE_TRUST_MS : WRITE_TRUST_MS);
     }
 
@@ -112,12 +118,15 @@ public final class MixedTopics {
                 return;
             }
             List<Future<Strays>> responses = new ArrayList<>();
-            byLeader(topic).forEach((leader, offsets) -> responses.add(
-                    lookups.findStrays(leader, topic, new FindStrays(topic.id(), checkedUntil.length, offsets)).map(this::take)));
+            byLeader(topic)
+                    .forEach((leader, offsets) -> responses.add(
+                            lookups.findStrays(leader, topic, new FindStrays(topic.id(), checkedUntil.length, offsets))
+                                    .map(this::take)));
             Promise<CompositeFuture> all = vertx.promise();
             Future.join(responses).onComplete(all);
             all.future()
-                    .onFailure(failure -> LOG.debug("not all leaders of {} have checked its keys", topic.name(), failure))
+                    .onFailure(
+                            failure -> LOG.debug("not all leaders of {} have checked its keys", topic.name(), failure))
                     .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                     .onComplete(done -> end(responses.stream().allMatch(Future::isComplete)));
         }
@@ -125,7 +134,8 @@ public final class MixedTopics {
         private synchronized Map<Integer, Map<Integer, Long>> byLeader(TopicImage topic) {
             Map<Integer, Map<Integer, Long>> offsets = new HashMap<>();
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                offsets.computeIfAbsent(topic.partitions().get(partition).leader(), first -> new HashMap<>()).put(partition, checkedUntil[partition]);
+                offsets.computeIfAbsent(topic.partitions().get(partition).leader(), first -> new HashMap<>())
+                        .put(partition, checkedUntil[partition]);
             }
             return offsets;
         }

@@ -65,7 +65,8 @@ public final class ResentBatches {
     /** Like {@link Publisher#write(TopicImage, int, long, int, List)}, but the outcome can be {@link Outcome.Displaced}. */
     public Future<Outcome> write(TopicImage topic, PublishEffect.Write batch) {
         int partition = batch.lane().partition();
-        Supplier<Future<Outcome>> write = () -> publisher.write(topic, partition, batch.producerId(), batch.sequence(), batch.records());
+        Supplier<Future<Outcome>> write =
+                () -> publisher.write(topic, partition, batch.producerId(), batch.sequence(), batch.records());
         if (caughtUp.contains(batch.lane())) {
             return write.get();
         }
@@ -79,12 +80,15 @@ public final class ResentBatches {
                         caughtUp.add(batch.lane());
                         return Future.succeededFuture(outcome);
                     }
-                    long until = offset < 0 ? log.until() : Math.min(log.until(), offset + batch.records().size());
+                    long until = offset < 0
+                            ? log.until()
+                            : Math.min(log.until(), offset + batch.records().size());
                     return new Search(PartitionKey.of(topic, partition), batch, Math.max(log.from(), offset))
                             .before(until, FIRST_WINDOW)
                             .<Outcome>map(verdict -> verdict == Verdict.DIFFERENT ? new Outcome.Displaced() : outcome);
                 }))
-                .otherwise(failure -> new Outcome.NotKnown("partition " + partition + " cannot be read now: " + failure.getMessage()));
+                .otherwise(failure -> new Outcome.NotKnown(
+                        "partition " + partition + " cannot be read now: " + failure.getMessage()));
     }
 
     private final class Search {
@@ -134,7 +138,8 @@ public final class ResentBatches {
             int index = PublishReceipt.after(stored.sequence(), -batch.sequence());
             if (index < batch.records().size()) {
                 NewRecord resent = batch.records().get(index);
-                if (!Objects.equals(stored.key(), Utils.wrapNullable(resent.key())) || !Objects.equals(stored.value(), Utils.wrapNullable(resent.value()))) {
+                if (!Objects.equals(stored.key(), Utils.wrapNullable(resent.key()))
+                        || !Objects.equals(stored.value(), Utils.wrapNullable(resent.value()))) {
                     verdict = Verdict.DIFFERENT;
                 } else if (index == 0 && verdict == Verdict.NOT_FOUND) {
                     verdict = Verdict.SAME;

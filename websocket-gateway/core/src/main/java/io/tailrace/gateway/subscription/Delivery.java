@@ -35,7 +35,9 @@ public interface Delivery {
         if (filter.key() != null || filter.keyPrefix() != null) {
             return 1;
         }
-        return scope == null ? partitions : Math.min(partitions, scope.keys().size() + scope.beginnings().size());
+        return scope == null
+                ? partitions
+                : Math.min(partitions, scope.keys().size() + scope.beginnings().size());
     }
 
     String topic();

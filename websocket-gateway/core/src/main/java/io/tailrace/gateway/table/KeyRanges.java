@@ -158,5 +158,4 @@ final class KeyRanges {
         KeyRange whole = byKey.of(wrapped);
         return whole != null && test.test(whole);
     }
-
 }

@@ -115,7 +115,9 @@ final class PartitionFollower {
 
     /** Returns the last range of a kind for which readers need not wait. */
     long settledUpTo(KeyRanges.Kind kind, long nowMs) {
-        return freshness.isOffline() ? Long.MAX_VALUE : Objects.requireNonNull(loaders.get(kind)).settledUpTo(nowMs);
+        return freshness.isOffline()
+                ? Long.MAX_VALUE
+                : Objects.requireNonNull(loaders.get(kind)).settledUpTo(nowMs);
     }
 
     void tick(long nowMs) {
@@ -258,7 +260,8 @@ final class PartitionFollower {
             return;
         }
         // The log has confirmed only the tail's position. But an epoch has one history.
-        boolean continues = from.equals(at) || (from.offset() <= at.offset() && (!hasEpoch || end.leaderEpoch() == at.leaderEpoch()));
+        boolean continues = from.equals(at)
+                || (from.offset() <= at.offset() && (!hasEpoch || end.leaderEpoch() == at.leaderEpoch()));
         if (!continues || read.keysVersion() < selected.version()) {
             mustRead = true;
             return;
@@ -276,8 +279,14 @@ final class PartitionFollower {
         Read read = LogReads.read(partition, at, new ReadGate(1), 0, CATCH_UP_BYTES);
         record Copied(Read.Result result, KeyedExcerpt read) {}
         return host.whileOpen(
-                        () -> lane.logs().readKeys(partition, read, feed.listedKeys()).map(found -> new Copied(
-                                found.result(), found.excerpt(at, LogReads.copyAndRelease(found.result().records())))),
+                        () -> lane.logs()
+                                .readKeys(partition, read, feed.listedKeys())
+                                .map(found -> new Copied(
+                                        found.result(),
+                                        found.excerpt(
+                                                at,
+                                                LogReads.copyAndRelease(
+                                                        found.result().records())))),
                         copied -> applyOwn(copied.result, copied.read))
                 .onFailure(failure -> LogReads.reportDamage(lane.logs(), partition, at, failure));
     }
@@ -300,7 +309,8 @@ final class PartitionFollower {
             leaveTail();
         } else if (inbox == null) {
             inbox = new TailInbox(lane.unappliedReads(), () -> lane.execute(this::step));
-            mustRead = feed.tap().attach(partition, inbox, rows.position()).offset() > rows.position().offset();
+            mustRead = feed.tap().attach(partition, inbox, rows.position()).offset()
+                    > rows.position().offset();
         } else {
             mustRead = false;
         }

@@ -112,7 +112,8 @@ final class PartitionRows {
 
     /** Adds a record of a read at {@link #position}. {@link #advance} must follow. */
     void append(Record record) {
-        add(record, record.hasValue() && !table.keeps(record), key -> table.ranges().covers(key, any -> true));
+        add(record, record.hasValue() && !table.keeps(record), key -> table.ranges()
+                .covers(key, any -> true));
     }
 
     /**
@@ -256,11 +257,11 @@ final class PartitionRows {
 
     private void add(Record record, boolean isValueOmitted, Predicate<byte[]> isWanted) {
         Version version = new Version(partition, record, isValueOmitted);
-            Version known = version.offset < position.offset() ? rows.get(version.key, partition) : null;
-            if (version.offset >= logStart
-                    && (known == null || known.offset < version.offset)
-                    && isWanted.test(version.key)) {
-                add(version);
+        Version known = version.offset < position.offset() ? rows.get(version.key, partition) : null;
+        if (version.offset >= logStart
+                && (known == null || known.offset < version.offset)
+                && isWanted.test(version.key)) {
+            add(version);
         }
     }
 

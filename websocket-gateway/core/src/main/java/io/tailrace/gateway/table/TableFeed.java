@@ -71,7 +71,8 @@ final class TableFeed {
         long version = keys.version;
         List<KeyIndex.Entry> added = new ArrayList<>();
         for (KeyRanges.Kind kind : List.of(KeyRanges.Kind.KEY, KeyRanges.Kind.PREFIX)) {
-            for (KeyRanges.KeyRange range : ranges.of(kind).tailMap(keys.lastRange, false).values()) {
+            for (KeyRanges.KeyRange range :
+                    ranges.of(kind).tailMap(keys.lastRange, false).values()) {
                 ByteBuffer text = RowKeys.original(range.entry.text().array());
                 if (text == null) {
                     version = rangeOfAll == 0 ? tap.add(List.of()) : version;

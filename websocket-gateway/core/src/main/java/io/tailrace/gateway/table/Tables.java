@@ -36,7 +36,11 @@ public final class Tables {
 
     /** The services that tables need from their node. */
     public record Dependencies(
-            LogShards logs, TailReaders tails, Lookups lookups, MetadataView metadata, ToLongFunction<TopicImage> deleteRetentionMs) {}
+            LogShards logs,
+            TailReaders tails,
+            Lookups lookups,
+            MetadataView metadata,
+            ToLongFunction<TopicImage> deleteRetentionMs) {}
 
     final AtomicLong rowBytes = new AtomicLong();
 

@@ -64,7 +64,8 @@ public final class SparseBatches {
      * @param maxBytes the result ends with the record that reaches this size
      */
     public static Excerpt unpack(Excerpt stored, Position from, long minOffsets, int maxBytes) {
-        for (RecordBatchView batch = new RecordBatchView().over(stored.batches()); batch.next() && batch.baseOffset() < from.offset(); ) {
+        for (RecordBatchView batch = new RecordBatchView().over(stored.batches());
+                batch.next() && batch.baseOffset() < from.offset(); ) {
             if (batch.isCompressed() && batch.nextOffset() - from.offset() > minOffsets) {
                 SparseBatches output = new SparseBatches(from, List.of(stored));
                 BatchScan scan = new BatchScan(from);

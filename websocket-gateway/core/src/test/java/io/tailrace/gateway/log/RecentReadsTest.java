@@ -360,7 +360,10 @@ final class RecentReadsTest {
 
         /** Appends nearly a megabyte, as librdkafka does, and returns the values. */
         List<String> appendLargeBatch(Compression compression) {
-            List<String> values = new Random(batches.size()).longs(2_000).mapToObj(Long::toString).toList();
+            List<String> values = new Random(batches.size())
+                    .longs(2_000)
+                    .mapToObj(Long::toString)
+                    .toList();
             SimpleRecord[] records = values.stream().map(it -> record(0, it)).toArray(SimpleRecord[]::new);
             batches.add(MemoryRecords.withRecords(endOffset(epoch), compression, epoch, records));
             return values;
@@ -443,7 +446,9 @@ final class RecentReadsTest {
                         ? Read.Result.nothing(end, stable, startOffset, true)
                         : Read.Result.refused(Errors.OFFSET_NOT_AVAILABLE);
             }
-            ByteBuffer bytes = ByteBuffer.allocate(Math.max(part.maxBytes(), batches.stream().mapToInt(MemoryRecords::sizeInBytes).max().orElse(0)));
+            ByteBuffer bytes = ByteBuffer.allocate(Math.max(
+                    part.maxBytes(),
+                    batches.stream().mapToInt(MemoryRecords::sizeInBytes).max().orElse(0)));
             batches.stream()
                     .filter(batch -> batch.firstBatch().nextOffset() > offset && baseOffset(batch) < stable)
                     .takeWhile(batch -> batch.sizeInBytes() <= bytes.remaining())
@@ -472,7 +477,23 @@ final class RecentReadsTest {
                     none.clusterId(),
                     none.version(),
                     none.controllerId(),
-                    Map.of("t", new TopicImage("t", topicId, List.of(new PartitionImage(0, List.of(1), List.of(1), List.of(), List.of(), List.of(), List.of(), 1, epoch, 0)), Map.of())),
+                    Map.of(
+                            "t",
+                            new TopicImage(
+                                    "t",
+                                    topicId,
+                                    List.of(new PartitionImage(
+                                            0,
+                                            List.of(1),
+                                            List.of(1),
+                                            List.of(),
+                                            List.of(),
+                                            List.of(),
+                                            List.of(),
+                                            1,
+                                            epoch,
+                                            0)),
+                                    Map.of())),
                     Map.of(topicId, "t"),
                     none.brokers(),
                     none.brokerConfigs(),

@@ -115,7 +115,8 @@ final class SimGateways implements MetadataView {
                         new Tails(readers, logs, loop, loop, budget),
                         null,
                         null,
-                        null, new Growth(null, this),
+                        null,
+                        new Growth(null, this),
                         null,
                         users,
                         GatewayMetrics.none()));

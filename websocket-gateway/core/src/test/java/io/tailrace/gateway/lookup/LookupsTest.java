@@ -128,16 +128,27 @@ final class LookupsTest {
     }
 
     private LookupCall follow(KeyHashes keys) {
-        Select call = new Select(KEY, Position.at(0), Long.MAX_VALUE, PackedOffsets.NONE, List.of(keys), ValueFilter.ALL, 1_000, 1_000, -7);
+        Select call = new Select(
+                KEY,
+                Position.at(0),
+                Long.MAX_VALUE,
+                PackedOffsets.NONE,
+                List.of(keys),
+                ValueFilter.ALL,
+                1_000,
+                1_000,
+                -7);
         return cluster.node(3).ask(1, call, 0, image -> false).await();
     }
 
     @Test
     void aLeaderChecksEachKeyOnceAndFindsAStrayAmongOldRecords() {
         cluster = new OnePartition(vertx, dir, 1 << 20);
-        Map<Boolean, List<String>> isAtHome = IntStream.range(0, 20).mapToObj(i -> "k" + i)
+        Map<Boolean, List<String>> isAtHome = IntStream.range(0, 20)
+                .mapToObj(i -> "k" + i)
                 .collect(Collectors.partitioningBy(key -> Partitions.OfKey.hash(key.getBytes(UTF_8)) % 2 == 0));
-        IntConsumer append = count -> IntStream.range(0, count).forEach(i -> cluster.append(isAtHome.get(true).getFirst(), "v"));
+        IntConsumer append = count -> IntStream.range(0, count)
+                .forEach(i -> cluster.append(isAtHome.get(true).getFirst(), "v"));
         append.accept(100);
         assertThat(findStrays(1, 0)).isEqualTo(new LookupCall.Strays(false, Map.of(0, 100L)));
         append.accept(1);
@@ -150,13 +161,18 @@ final class LookupsTest {
         append.accept(3_000);
         cluster.append(isAtHome.get(false).getFirst(), "v");
         append.accept(3_000);
-        assertThat(findStrays(2, 101).isFound()).as("before the pass in the background").isFalse();
+        assertThat(findStrays(2, 101).isFound())
+                .as("before the pass in the background")
+                .isFalse();
         assignUntil(() -> findStrays(2, 101).isFound(), 2);
     }
 
     private LookupCall.Strays findStrays(int leader, long checkedUntil) {
         LookupCall.FindStrays call = new LookupCall.FindStrays(KEY.topicId(), 2, Map.of(0, checkedUntil));
-        return cluster.node(3).lookups.findStrays(leader, cluster.image().topics().get("t"), call).await();
+        return cluster.node(3)
+                .lookups
+                .findStrays(leader, cluster.image().topics().get("t"), call)
+                .await();
     }
 
     @Test

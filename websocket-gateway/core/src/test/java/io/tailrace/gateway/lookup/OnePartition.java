@@ -124,7 +124,9 @@ public final class OnePartition implements MetadataView {
 
     private synchronized boolean waits(Read read) {
         Read.Part part = read.parts().getFirst();
-        return SteadyClock.nowMs() < read.deadlineMs() && part.fetchOffset() == end && read(part).diverging() == null;
+        return SteadyClock.nowMs() < read.deadlineMs()
+                && part.fetchOffset() == end
+                && read(part).diverging() == null;
     }
 
     private synchronized Read.Result read(Read.Part part) {
@@ -217,7 +219,8 @@ public final class OnePartition implements MetadataView {
             Promise<KeyedResult> found = ((VertxInternal) vertx).promise();
             links.computeIfAbsent(KEY.in(image()).orElseThrow().leader(), this::linkTo)
                     .read(read, keys)
-                    .onSuccess(it -> receivedBytes.addAndGet(it.result().records().sizeBytes()))
+                    .onSuccess(
+                            it -> receivedBytes.addAndGet(it.result().records().sizeBytes()))
                     .onComplete(found);
             return found.future();
         }

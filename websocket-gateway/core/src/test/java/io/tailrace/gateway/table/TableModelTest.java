@@ -352,7 +352,8 @@ final class TableModelTest {
             Selected read = select(
                     partition,
                     rows.position().offset(),
-                    it -> table.ranges().covers(RowKeys.of(it.key == null ? null : UTF_8.encode(it.key)), any -> true), any -> true);
+                    it -> table.ranges().covers(RowKeys.of(it.key == null ? null : UTF_8.encode(it.key)), any -> true),
+                    any -> true);
             return () -> {
                 SelectedRecords.forEach(read.records(), (record, isValueOmitted) -> rows.append(record));
                 rows.advance(read.next(), read.logStart(), read.end(), read.history(), lastRange, true);

@@ -50,7 +50,10 @@ final class TablesTest {
 
     private Tables newTables(long maxBytes) {
         return new Tables(
-                vertx, new Tables.Dependencies(gateway, gateway.tails, gateway.lookups, log, topic -> Long.MAX_VALUE), 2, maxBytes);
+                vertx,
+                new Tables.Dependencies(gateway, gateway.tails, gateway.lookups, log, topic -> Long.MAX_VALUE),
+                2,
+                maxBytes);
     }
 
     @AfterEach
@@ -113,7 +116,9 @@ final class TablesTest {
 
     @Test
     void allTablesOfANodeShareOneReadOfEachRecord() throws Exception {
-        List<Client> clients = Stream.of("{\"json\":{\"a\":1}}", "{\"json\":{\"b\":1}}", "{\"key\":\"k\"}", "{}").map(Client::new).toList();
+        List<Client> clients = Stream.of("{\"json\":{\"a\":1}}", "{\"json\":{\"b\":1}}", "{\"key\":\"k\"}", "{}")
+                .map(Client::new)
+                .toList();
         for (Client client : clients) {
             client.until("live");
         }

@@ -456,9 +456,14 @@ final class RecordsResource {
         }
         List<NewRecord> signed =
                 records.stream().map(Login.visitor(ctx)::withSender).toList();
-        shared.loop().placement().place(topic, signed, KeyPlacement.Sender.NONE)
+        shared.loop()
+                .placement()
+                .place(topic, signed, KeyPlacement.Sender.NONE)
                 .onSuccess(placed -> appendPlaced(ctx.response(), topic, placed))
-                .onFailure(failure -> Answers.error(ctx.response(), KeyPlacement.CopyRemainsException.codeOf(failure), String.valueOf(failure.getMessage())));
+                .onFailure(failure -> Answers.error(
+                        ctx.response(),
+                        KeyPlacement.CopyRemainsException.codeOf(failure),
+                        String.valueOf(failure.getMessage())));
     }
 
     private void appendPlaced(HttpServerResponse response, TopicImage topic, List<NewRecord> records) {

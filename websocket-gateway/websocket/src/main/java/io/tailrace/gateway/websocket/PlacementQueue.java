@@ -63,7 +63,12 @@ final class PlacementQueue {
         // The write reports a deleted topic.
         Future<List<NewRecord>> placed = current.isEmpty()
                 ? Future.succeededFuture(records)
-                : shared.loop().placement().place(topic, records, session == null ? KeyPlacement.Sender.NONE : session.senderTo(topic.id()));
+                : shared.loop()
+                        .placement()
+                        .place(
+                                topic,
+                                records,
+                                session == null ? KeyPlacement.Sender.NONE : session.senderTo(topic.id()));
         placed.onComplete(this::onPlaced, failure -> onFailed(records.size(), failure, isFirstAttempt));
     }
 
@@ -76,7 +81,10 @@ final class PlacementQueue {
     private void onFailed(int count, Throwable failure, boolean isFirstAttempt) {
         ErrorCode code = CopyRemainsException.codeOf(failure);
         String text = String.valueOf(failure.getMessage());
-        if (session != null && session.isConnected() && code.retriable() && failure instanceof CopyRemainsException copy) {
+        if (session != null
+                && session.isConnected()
+                && code.retriable()
+                && failure instanceof CopyRemainsException copy) {
             for (Entry entry : isFirstAttempt ? entries : List.<Entry>of()) {
                 session.tell(new ServerFrame.Waits(entry.seq, copy.partition(), text));
             }

@@ -230,9 +230,11 @@ final class PublishHost implements PublishSession.Client {
         int count = write.records().size();
         int leader = leader(lane);
         find(lane)
-                .map(topic -> resent != null && shared.loop().placement().appliesTo(topic) ? resent.write(topic, write) : shared.loop()
-                        .publisher()
-                        .write(topic, lane.partition(), write.producerId(), write.sequence(), write.records()))
+                .map(topic -> resent != null && shared.loop().placement().appliesTo(topic)
+                        ? resent.write(topic, write)
+                        : shared.loop()
+                                .publisher()
+                                .write(topic, lane.partition(), write.producerId(), write.sequence(), write.records()))
                 .orElseGet(() -> Future.succeededFuture(
                         new Publisher.Outcome.Refused(ErrorCode.UNKNOWN_TOPIC, "the topic is gone")))
                 .onSuccess(outcome -> perform(() -> session.step(event(lane, count, outcome)), leader));

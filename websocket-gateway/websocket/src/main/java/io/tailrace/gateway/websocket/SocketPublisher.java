@@ -115,7 +115,8 @@ final class SocketPublisher implements PlacementQueue.Receiver {
 
     private void write(TopicImage topic, long seq, NewRecord record) {
         long pendingBytes = window.heapBytes() + (publishing == null ? 0 : publishing.pendingBytes());
-        boolean isPlaced = placing.containsKey(topic.id()) || shared.loop().placement().appliesTo(topic);
+        boolean isPlaced =
+                placing.containsKey(topic.id()) || shared.loop().placement().appliesTo(topic);
         if (!memory.admitsPublish(PublishWindow.heapBytes(1, record.bytes()), pendingBytes)) {
             reject(seq, ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
         } else if (publishing != null && (!isPlaced || publishing.knows(seq))) {
@@ -124,7 +125,8 @@ final class SocketPublisher implements PlacementQueue.Receiver {
             publish(new PublishEvent.Refused(seq, ErrorCode.PUBLISH_WINDOW, "too much is under way; wait for answers"));
         } else if (isPlaced) {
             memory.resize(window.heapBytes());
-            placing.computeIfAbsent(topic.id(), id -> new PlacementQueue(shared, topic, publishing, this)).add(seq, record);
+            placing.computeIfAbsent(topic.id(), id -> new PlacementQueue(shared, topic, publishing, this))
+                    .add(seq, record);
             reportPlacing();
         } else {
             publish(topic, seq, record);
@@ -132,7 +134,8 @@ final class SocketPublisher implements PlacementQueue.Receiver {
     }
 
     private void publishInSession(TopicImage topic, long seq, NewRecord record) {
-        publish(new PublishEvent.RecordReceived(seq, new Lane(topic.id(), Publisher.partition(topic, record, seq)), record));
+        publish(new PublishEvent.RecordReceived(
+                seq, new Lane(topic.id(), Publisher.partition(topic, record, seq)), record));
     }
 
     @Override
