@@ -45,6 +45,11 @@ export class Backend {
     return request(this.#kafkaUrl + operation, 'POST', body, this.#retryMs);
   }
 
+  /** Fails an assertion unless the backend's node has heard of a topic's new partitions. */
+  async checkPartitions(topic, count) {
+    await this.http(`topics/${topic}/records?partition=${count - 1}&last=1`, undefined, 'GET');
+  }
+
   /** Fails an assertion unless all gateways have heard of a topic. */
   async checkKnown(topic) {
     for (const url of this.#gateways) await request(`${url}v1/admin/topics/${topic}`, 'GET', undefined, 0);

@@ -20,12 +20,13 @@ class BlockedWebSocket {
 export class Page {
   isOnline = true;
   /** For each view: `shown` is its current state, and `firstLive` the state in which it last became live. */
-  feeds = VIEWS.map((view) => ({ view }));
+  feeds;
   #sockets = new Set();
   #proxy;
   #topics;
 
-  async open({ balancer, topics, token, usesFallback }) {
+  async open({ balancer, topics, token, usesFallback, views = VIEWS }) {
+    this.feeds = views.map((view) => ({ view }));
     this.#topics = topics;
     this.#proxy = createServer({ noDelay: true }, (inbound) => {
       if (!this.isOnline) return void inbound.resetAndDestroy();

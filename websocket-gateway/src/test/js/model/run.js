@@ -2,6 +2,7 @@
 // Runs seeds of the page's model. PageModelIT passes the node, its ModelBackend, the first seed and the number of seeds.
 // In a cluster, the gateways for the pages follow.
 
+import { fillArchive } from './archive.js';
 import { Backend } from './backend.js';
 import { Balancer } from './balancer.js';
 import { Scenario } from './scenario.js';
@@ -35,6 +36,7 @@ async function work() {
   }
 }
 
+await fillArchive(backend);
 await Promise.all(Array.from({ length: MAX_CONCURRENT_SEEDS }, work));
 balancer.close();
 console.log(`${passed} of ${count} seeds passed, with these steps: ${JSON.stringify(steps)}`);

@@ -4,7 +4,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ARCHIVE_TOPICS, searches, smallTables, watch } from './archive.js';
 import { Page } from './page.js';
+import { FORMATS, PARTITIONERS } from './producers.js';
 import { contents, currentRows } from './views.js';
 
 const ROUNDS = 3;
@@ -16,7 +18,8 @@ const MAX_PAUSE_MS = 1_200;
 const OWNERS = ['ann', 'bob', 'all', 'team'];
 const COMMON_STEPS = ['write', 'write', 'write', 'chat', 'publish', 'cut', 'goOffline'];
 /** A seed uses about half of these, so that one fault does not hide the others. */
-const RARE_STEPS = ['transact', 'compact', 'truncate', 'grow', 'recreate', 'changeToken', 'changeUser', 'resumeFromTokens'];
+const RARE_STEPS = ['transact', 'compact', 'truncate', 'grow', 'recreate', 'changeToken', 'changeUser', 'resumeFromTokens', 'deleteInPage', 'searchArchive', 'openManyTables'];
+const TABLES_PER_PAGE = 70;
 const EAGER_COMPACTION = { 'cleanup.policy': 'compact,delete', 'segment.ms': '300', 'min.cleanable.dirty.ratio': '0', 'max.compaction.lag.ms': '300', 'delete.retention.ms': '200' };
 
 /** Repeats a function until it no longer fails an assertion. */
@@ -42,6 +45,8 @@ export class Scenario {
   #topics;
   #partitions;
   #isCompacted;
+  #partitioner;
+  #format;
   #page;
   #user = 'ann';
   #isInTeam = false;
@@ -60,7 +65,11 @@ export class Scenario {
 
   async run() {
     const steps = [...COMMON_STEPS, ...RARE_STEPS.filter(() => this.#below(2) === 0)];
-    this.#isCompacted = steps.includes('compact');
+    this.#isCompacted = steps.includes('compact') || steps.includes('deleteInPage');
+    this.#partitioner = this.#oneOf(Object.keys(PARTITIONERS));
+    this.#format = this.#oneOf(Object.keys(FORMATS));
+    this.#mayShrink = this.#isCompacted && this.#partitioner === 'scattered';
+    this.trace.push(this.#partitioner, this.#format);
     await this.#createOrders();
     await this.#backend.http('admin/topics', { name: this.#topics.chat, partitions: 1 });
     await eventually(() => this.#backend.checkKnown(this.#topics.chat));
@@ -89,8 +98,41 @@ export class Scenario {
     }
   }
 
-  write() {
-    return this.#backend.http(`topics/${this.#topics.orders}/records`, this.#orders());
+  write(records = this.#orders()) {
+    return this.#backend.http(`topics/${this.#topics.orders}/records`, records);
+  }
+
+  /** The page deletes rows of another producer. A copy that is left would return when the tombstone expires. */
+  async deleteInPage() {
+    const keys = Array.from({ length: 3 }, () => `all-gone${this.#nextId++}`);
+    await this.write([...keys, ...keys].map((key) => this.#record(key, this.#order())));
+    this.#page.isOnline = true;
+    await Promise.all(keys.map((key) => this.#page.client.publish(this.#topics.orders, null, { key })));
+    await eventually(async () => {
+      const copies = new Map((await this.#read('orders')).map((it) => [`${it.key} in partition ${it.partition}`, it]));
+      for (const [copy, { key, value }] of copies) assert.ok(value === null || !keys.includes(key), `the page's delete has missed ${copy}`);
+    }, 200);
+  }
+
+  searchArchive() {
+    return this.#checkTables(searches(this.#seed));
+  }
+
+  openManyTables() {
+    return this.#checkTables(smallTables());
+  }
+
+  /** Opens all tables at once, in further pages. */
+  async #checkTables(tables) {
+    const { token } = await this.#backend.http('tokens', { name: `reader${this.#seed}`, grants: ARCHIVE_TOPICS.map((topic) => ({ topic })) });
+    const pages = [];
+    try {
+      while (pages.length * TABLES_PER_PAGE < tables.length) pages.push(await new Page().open({ balancer: this.#balancer, token, views: [] }));
+      const checks = tables.map((table, i) => watch(pages[i % pages.length].client, table));
+      await eventually(() => checks.forEach((check) => check()));
+    } finally {
+      for (const page of pages) page.close();
+    }
   }
 
   transact() {
@@ -116,10 +158,11 @@ export class Scenario {
     if (record) await this.#backend.kafka('truncate', { topic: this.#topics.orders, partition: record.partition, offset: record.offset + 1 });
   }
 
-  grow() {
+  async grow() {
     this.#partitions += 1 + this.#below(2);
     this.#mayShrink ||= this.#isCompacted; // an expired tombstone uncovers the key's record in its old partition
-    return this.#backend.kafka('grow', { topic: this.#topics.orders, partitions: this.#partitions });
+    await this.#backend.kafka('grow', { topic: this.#topics.orders, partitions: this.#partitions });
+    await eventually(() => this.#backend.checkPartitions(this.#topics.orders, this.#partitions));
   }
 
   async recreate() {
@@ -236,9 +279,11 @@ export class Scenario {
 
   #compare(view, shown, logs) {
     const actual = contents(view, shown.records);
-    const expected = contents(view, view.expected(logs[view.topic]));
+    const all = view.expected(logs[view.topic]);
+    const expected = contents(view, view.options.orderBy ? all.slice(0, view.options.limit) : all);
     assert.equal(shown.state, 'live', `${view.name} is ${shown.state}`);
     assert.equal(actual, expected, `${view.name} shows [${actual}], but the log has [${expected}]`);
+    if (view.options.total) assert.equal(shown.total, all.length, `${view.name} counts ${shown.total} of ${all.length} rows`);
   }
 
   async #compareGet(log) {
@@ -267,6 +312,7 @@ export class Scenario {
         if (feed.view.topic === 'orders' && feed.shown.state === 'failed' && this.#expectedErrors.has(feed.shown.error.code)) page.mount(feed);
       }
       for (const { view, shown } of page.feeds) assert.equal(shown.state, 'live', `${view.name} stays ${shown.state}: ${shown.error?.message}`);
+      for (const { view, shown } of page.feeds) assert.ok(!shown.partial, `${view.name} stays partial`);
     });
   }
 
@@ -301,10 +347,16 @@ export class Scenario {
   }
 
   #orders() {
-    return Array.from({ length: 1 + this.#below(30) }, () => ({
-      key: `${this.#oneOf(OWNERS)}-${this.#below(6)}`,
-      value: this.#below(5) === 0 ? null : { id: this.#nextId++, status: this.#oneOf(['open', 'done']), amount: this.#below(10) },
-    }));
+    return Array.from({ length: 1 + this.#below(30) }, () => this.#record(`${this.#oneOf(OWNERS)}-${this.#below(6)}`, this.#below(5) === 0 ? null : this.#order()));
+  }
+
+  #order() {
+    return { id: this.#nextId++, status: this.#oneOf(['open', 'done']), amount: this.#below(10) };
+  }
+
+  #record(key, order) {
+    const value = order === null && this.#below(3) > 0 ? null : FORMATS[this.#format](order);
+    return { key, value, partition: PARTITIONERS[this.#partitioner](key, this.#partitions, (bound) => this.#below(bound)) };
   }
 
   #below(bound) {

@@ -174,6 +174,7 @@ final class GatewayDeployment {
         TailReaders tails = new TailReaders(
                 config.node().shards(), id -> metadata.image().topic(id).isPresent());
         Tables tables = tables(logs, tails, keys, metadata, configs);
+        telling.gateway().watchTables(tables::lagMs);
         followers.set(new Followers(indexes, keys, tables, revocations, streams, peers.reads()));
         RecentReads recent = new RecentReads(configs, memory.account(MemoryUse.RECENT_READS));
         peers.reads().serve(recent, memory);
@@ -266,9 +267,7 @@ final class GatewayDeployment {
             Function<TopicImage, LogConfig> configs) {
         return new Tables(
                 vertx,
-                new Tables.Dependencies(logs, tails, keys, metadata, topic -> configs.apply(topic)
-                        .compaction()
-                        .deleteRetentionMs()),
+                new Tables.Dependencies(logs, tails, keys, metadata, configs),
                 WorkerLanes.count(memory),
                 GatewayMemory.of(vertx).maxTableBytes());
     }

@@ -126,9 +126,8 @@ final class ModelBackend implements AutoCloseable {
             producer.beginTransaction();
             for (int i = 0; i < records.size(); i++) {
                 JsonObject record = records.getJsonObject(i);
-                JsonObject value = record.getJsonObject("value");
-                producer.send(
-                        new ProducerRecord<>(topic, record.getString("key"), value == null ? null : value.encode()));
+                producer.send(new ProducerRecord<>(
+                        topic, record.getInteger("partition"), record.getString("key"), record.getString("value")));
             }
             producer.flush();
             if (commits) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
@@ -29,10 +30,12 @@ final class ModelCluster implements AutoCloseable {
 
     private final ClusterProcesses nodes;
     private final List<String> settings;
+    private final List<String> jvmFlags = new ArrayList<>(NodeJvm.SMALL);
     private final int firstPort = FreePorts.inARow(NODES);
     private int faults;
 
-    ModelCluster(Path dir, List<String> settings) throws IOException {
+    ModelCluster(Path dir, List<String> settings, String jvmFlag) throws IOException {
+        this.jvmFlags.add(jvmFlag);
         this.nodes = new ClusterProcesses(dir, NODES);
         this.settings = settings;
     }
@@ -49,7 +52,7 @@ final class ModelCluster implements AutoCloseable {
                 all.addAll(List.of("http.port", Integer.toString(port(node))));
                 all.addAll(List.of("node.storage", node <= STORING ? "partitions" : "none"));
                 all.addAll(List.of("transaction.state.log.num.partitions", "3"));
-                nodes.start(node, all.toArray(String[]::new));
+                nodes.start(node, NodeJvm.tailrace(jvmFlags), all.toArray(String[]::new));
             }
         }
         nodes.eventually(() -> {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.RunsAlone;
+import io.tailrace.gateway.table.Tables;
 import io.tailrace.support.Command;
 import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
@@ -36,9 +37,12 @@ final class PageModelIT {
             "log.cleaner.backoff.ms", "200",
             "log.retention.check.interval.ms", "200");
 
+    /** The rows get 6 MiB of this, which the topic of {@code model/archive.js} exceeds. */
+    private static final int TABLE_BYTES = 8 << 20;
+
     @Test
     void eachLiveViewEqualsTheLog(@TempDir Path dir) throws Exception {
-        try (BrokerFixture node = BrokerFixture.start(dir, SETTINGS.toArray(String[]::new));
+        try (BrokerFixture node = startNode(dir);
                 Admin admin = node.admin();
                 ModelBackend backend = new ModelBackend(node, () -> {})) {
             addUser(admin, "shop", ScramMechanism.SCRAM_SHA_512, "secret");
@@ -49,7 +53,8 @@ final class PageModelIT {
 
     @Test
     void gatewaysStartStopAndDieWhileLeadersChange(@TempDir Path dir) throws Exception {
-        try (ModelCluster cluster = new ModelCluster(dir, SETTINGS)) {
+        try (ModelCluster cluster =
+                new ModelCluster(dir, SETTINGS, "-D" + Tables.MAX_BYTES_PROPERTY + "=" + TABLE_BYTES)) {
             cluster.start();
             try (Admin admin = cluster.clients().admin();
                     ModelBackend backend = new ModelBackend(cluster.clients(), cluster::disturb)) {
@@ -59,6 +64,15 @@ final class PageModelIT {
                 run(cluster.web(1), backend, TestOptions.seedCount(3), cluster.gateways(), cluster::outputs);
             }
             assertThat(cluster.faults()).isGreaterThanOrEqualTo(2);
+        }
+    }
+
+    private static BrokerFixture startNode(Path dir) {
+        System.setProperty(Tables.MAX_BYTES_PROPERTY, Integer.toString(TABLE_BYTES));
+        try {
+            return BrokerFixture.start(dir, SETTINGS.toArray(String[]::new));
+        } finally {
+            System.clearProperty(Tables.MAX_BYTES_PROPERTY);
         }
     }
 

@@ -8,16 +8,21 @@ import io.tailrace.broker.NodeJvm;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import io.tailrace.support.TestOptions;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -122,6 +127,140 @@ final class LargeTablesIT {
                 .as("distinct keys with their last version")
                 .isEqualTo(count);
         return count;
+    }
+
+    /** Writes where librdkafka would. */
+    private static ProducerRecord<String, String> byCrc32(String topic, String key, String value) {
+        CRC32 crc = new CRC32();
+        crc.update(key.getBytes(StandardCharsets.UTF_8));
+        return new ProducerRecord<>(topic, (int) (crc.getValue() % 6), key, value.replace('\'', '"'));
+    }
+
+    private static void openTable(Socket socket, int id, String topic, String json) {
+        TokenIssuer.send(
+                socket,
+                "{'type':'table','id':" + id + ",'topic':'" + topic + "','filter':{'json':" + json
+                        + "},'tokenSuffix':true,'credit':{'records':1000000,'bytes':1000000000}}");
+    }
+
+    /** Reads frames until they have brought this many rows. */
+    private static void awaitRows(Socket socket, int rows) throws InterruptedException {
+        int count = 0;
+        while (count < rows) {
+            JsonObject frame = socket.next("rows", "err");
+            assertThat(frame.getString("text")).isNull();
+            count += frame.getJsonArray("rows").size();
+        }
+        assertThat(count).isEqualTo(rows);
+    }
+
+    /** The keys exceed the memory for tables in both sizes. */
+    @Test
+    void aFewOpenOrdersAmongManyNeedLittleMemoryWithAnyPartitioner() throws Exception {
+        int keys = 30_000 * SCALE;
+        String prefix = "k".repeat(SCALE == 1 ? 1_600 : 1);
+        for (String topic : List.of("librdkafka", "custom")) {
+            node.clients().topic(topic, 6);
+            node.clients().produce(keys + keys / 10, i -> {
+                int key = i % keys;
+                String value = i < keys / 10 + 20 ? value(1) : "{}";
+                return topic.equals("custom")
+                        ? new ProducerRecord<>(topic, key % 6, key + prefix, value)
+                        : byCrc32(topic, key + prefix, value);
+            });
+            try (TableClient table =
+                    new TableClient(socket(), "'topic':'" + topic + "','filter':{'json':{'status':'open'}}")) {
+                assertThat(table.awaitState("live").size()).as(topic).isEqualTo(20);
+            }
+        }
+    }
+
+    @Test
+    void tenantsThatExceedTheMemoryTogetherGetTheirRowsOrAnError() throws Exception {
+        node.clients().topic("tickets", 6);
+        node.clients()
+                .produce(
+                        15 * 1_015,
+                        i -> byCrc32(
+                                "tickets",
+                                "t" + i % 15_000,
+                                "{'tenant':" + i % 15 + ",'open':" + (i < 15_000) + ",'schema':'" + "x".repeat(4_000)
+                                        + "'}"));
+        int served = 0;
+        try (Socket socket = socket()) {
+            for (int tenant = 0; tenant < 15; tenant++) {
+                openTable(socket, tenant, "tickets", "{'open':true,'tenant':" + tenant + "}");
+                int rows = 0;
+                JsonObject frame;
+                do {
+                    frame = socket.next("rows", "err");
+                    rows += frame.getJsonArray("rows", new JsonArray()).size();
+                } while (frame.getInteger("id") != tenant
+                        || !frame.getString("state", "live").equals("live"));
+                assertThat(frame.getString("code", rows + " rows")).isIn("985 rows", "too-large");
+                served += rows == 985 ? 1 : 0;
+            }
+        }
+        assertThat(served).isBetween(8, 14);
+    }
+
+    /** Only the full size warms the node up enough for a comparison. */
+    @Test
+    void theCostOfAChangeDoesNotGrowWithTheTablesByAField() throws Exception {
+        int users = 500 * SCALE;
+        node.clients().topic("owned", 6);
+        node.clients().produce(4 * users, i -> owned(i, users));
+        List<Socket> sockets = new ArrayList<>();
+        try (KafkaProducer<String, String> producer = node.clients().stringProducer("linger.ms", "0")) {
+            openByOwner(sockets, 50);
+            changeMicros(producer, sockets, users);
+            changeMicros(producer, sockets, users);
+            long few = changeMicros(producer, sockets, users);
+            Duration cpu = node.cpu(1);
+            openByOwner(sockets, users);
+            long openMicros = node.cpu(1).minus(cpu).toNanos() / 1_000 / (users - 50);
+            long many = changeMicros(producer, sockets, users);
+            System.out.printf(
+                    "CPU for a change: %d us with 50 tables, %d us with %d; to open one: %d us%n",
+                    few, many, users, openMicros);
+            if (SCALE > 1) {
+                assertThat(many).isLessThanOrEqualTo(2 * few);
+            }
+        } finally {
+            sockets.forEach(Socket::close);
+        }
+    }
+
+    private static ProducerRecord<String, String> owned(int order, int users) {
+        return byCrc32(
+                "owned",
+                "o" + order,
+                "{'status':'open','owner':'u" + order % users + "','note':'" + "x".repeat(100) + "'}");
+    }
+
+    /** Each socket has the tables of 50 users. */
+    private static void openByOwner(List<Socket> sockets, int users) throws InterruptedException {
+        for (int first = 50 * sockets.size(); first < users; first += 50) {
+            sockets.add(socket());
+            for (int user = first; user < first + 50; user++) {
+                openTable(sockets.getLast(), user, "owned", "{'status':'open','owner':'u" + user + "'}");
+            }
+            awaitRows(sockets.getLast(), 4 * 50);
+        }
+    }
+
+    /** Changes a row of each user of one socket after another, and returns the node's CPU time for one. */
+    private static long changeMicros(KafkaProducer<String, String> producer, List<Socket> sockets, int users)
+            throws InterruptedException {
+        Duration cpu = node.cpu(1);
+        for (int round = 0; round < 2 * users / 50; round++) {
+            int socket = round % sockets.size();
+            for (int user = 50 * socket; user < 50 * socket + 50; user++) {
+                var unused = producer.send(owned(user, users));
+            }
+            awaitRows(sockets.get(socket), 50);
+        }
+        return node.cpu(1).minus(cpu).toNanos() / 1_000 / (2L * users);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.registry.AvroOrders;
 import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
+import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -99,6 +100,43 @@ final class LiveTablesIT {
             assertThat(table.awaitState("live")).containsOnlyKeys("a", "f");
             assertThat(table.resets).isZero();
             assertThat(table.received).isOne();
+        }
+    }
+
+    @Test
+    void aChangeExtendsTheTokenByItsOwnPartition() throws Exception {
+        broker.topic("prices", 48);
+        try (TableClient table = new TableClient(socket(), "'topic':'prices','tokenSuffix':true")) {
+            table.awaitState("live");
+            for (int price = 0; !table.token.contains("."); price++) {
+                put("prices", 7, "a", "" + price);
+                table.awaitRows(Map.of("a", "" + price));
+            }
+            assertThat(table.token).matches("[^.]{192,}\\.[^.]{4,8}");
+
+            table.socket().close();
+            put("prices", 9, "b", "1");
+            table.resume(socket());
+            assertThat(table.awaitState("live")).containsOnlyKeys("a", "b");
+            assertThat(table.received).isOne();
+        }
+    }
+
+    @Test
+    void anEventStreamTakesAQuery() throws Exception {
+        broker.topic("scores", 2);
+        for (int score : List.of(9, 100, 10)) {
+            put("scores", score % 2, "k" + score, "{\"score\":" + score + "}");
+        }
+        URI uri = URI.create(url("scores") + "/records?mode=table&orderBy=-score,$key&limit=2&total=true");
+        try (Stream<String> lines = Http.CLIENT
+                .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofLines())
+                .body()) {
+            assertThat(lines.filter(line -> line.startsWith("data:"))
+                            .findFirst()
+                            .orElseThrow())
+                    .contains("\"k10\"", "\"k100\"", "\"total\":3", "\"ranks\"")
+                    .doesNotContain("k9");
         }
     }
 

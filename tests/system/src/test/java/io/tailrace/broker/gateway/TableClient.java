@@ -75,7 +75,7 @@ final class TableClient implements AutoCloseable {
                 .forEach(row -> rows.put(row.getString("key"), row.getString("value")));
         received += added.size();
         state = frame.getString("state");
-        token = frame.getString("token");
+        token = frame.getString("token", token + frame.getString("tokenSuffix"));
         int count = added.size() + frame.getJsonArray("removed").size();
         TokenIssuer.send(
                 socket, "{'type':'credit','id':1,'records':" + count + ",'bytes':" + frame.getLong("bytes") + "}");

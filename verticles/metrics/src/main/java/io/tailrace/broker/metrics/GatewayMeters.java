@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /** Browsers, and what they are sent. No label is of a client's choosing. */
 public final class GatewayMeters implements GatewayMetrics {
@@ -26,12 +27,16 @@ public final class GatewayMeters implements GatewayMetrics {
     private final Counter published;
     private final Counter refused;
     private final StreamMeters durableStreams;
+    private volatile LongSupplier tableLagMs = () -> 0;
 
     public GatewayMeters(MeterRegistry registry) {
         durableStreams = new StreamMeters(registry);
         gauge(registry, "sockets", sockets, "WebSockets that are open");
         gauge(registry, "streams", streams, "Streams of server-sent events that are open");
         gauge(registry, "subscriptions", subscriptions, "Subscriptions of WebSockets and streams");
+        Gauge.builder("tailrace.gateway.table.lag.seconds", () -> tableLagMs.getAsLong() / 1000.0)
+                .description("How far the slowest live table with clients is behind its topic")
+                .register(registry);
         for (Handshake outcome : Handshake.values()) {
             Counter counter = Counter.builder("tailrace.gateway.handshakes")
                     .description("WebSockets that were to be opened")
@@ -65,6 +70,10 @@ public final class GatewayMeters implements GatewayMetrics {
         FunctionCounter.builder("tailrace.gateway.memory.evictions", memory, it -> (double) it.evictions())
                 .description("Stalled or idle clients that were disconnected to free memory")
                 .register(registry);
+    }
+
+    public void watchTables(LongSupplier lagMs) {
+        tableLagMs = lagMs;
     }
 
     public StreamMeters durableStreams() {

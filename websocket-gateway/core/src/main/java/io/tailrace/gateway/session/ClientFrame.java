@@ -107,6 +107,7 @@ public sealed interface ClientFrame {
             String topic,
             Partitions partitions,
             Filter filter,
+            TableQuery query,
             String token,
             long everyMs,
             long records,

@@ -39,7 +39,17 @@ public sealed interface ServerFrame {
             implements ServerFrame {
 
         public static final List<String> FEATURES = List.of(
-                "compact", "in", "keyPartitions", "keys", "last", "presence", "schemas", "signals", "table", "value");
+                "compact",
+                "in",
+                "keyPartitions",
+                "keys",
+                "last",
+                "presence",
+                "queries",
+                "schemas",
+                "signals",
+                "table",
+                "value");
 
         /** Creates a welcome frame that announces all features of this version. */
         public Welcome(

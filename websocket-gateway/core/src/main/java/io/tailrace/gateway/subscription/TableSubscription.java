@@ -7,6 +7,7 @@ import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.table.TablePage;
 import io.tailrace.gateway.table.TableReader;
 import io.tailrace.gateway.wire.View;
@@ -37,7 +38,8 @@ public final class TableSubscription implements Delivery {
      * @param token describes the rows that the client has; empty for none
      * @param everyMs the pause after each round of changes
      */
-    public record Params(TopicImage topic, Partitions partitions, View view, String token, long everyMs) {}
+    public record Params(
+            TopicImage topic, Partitions partitions, View view, TableQuery query, String token, long everyMs) {}
 
     private final EventLoopServices loop;
     private final Context context;
@@ -77,7 +79,7 @@ public final class TableSubscription implements Delivery {
         Reading(View view, String token) {
             this.view = view;
             this.bookmark = new TableReader.Bookmark(token);
-            this.reader = loop.tables().open(params.topic.id(), params.partitions, view, this);
+            this.reader = loop.tables().open(params.topic.id(), params.partitions, view, params.query, this);
         }
 
         @Override
@@ -110,6 +112,7 @@ public final class TableSubscription implements Delivery {
     }
 
     public void start() {
+        memory.resize(Delivery.heapBytes(filter(), PARTITIONS_CHARGED) + params.query.heapBytes());
         loop.metrics().subscriptions(1);
         loop.users().audience().subscriptions(topic(), 1);
         requestPage();
@@ -182,7 +185,7 @@ public final class TableSubscription implements Delivery {
     public void widen(Filter wider) {
         reading.reader.close();
         reading = new Reading(params.view.with(wider), "");
-        memory.resize(Delivery.heapBytes(wider, PARTITIONS_CHARGED));
+        memory.resize(Delivery.heapBytes(wider, PARTITIONS_CHARGED) + params.query.heapBytes());
         requestPage();
     }
 

@@ -40,6 +40,9 @@ final class Backfill {
     private long until;
     private PackedOffsets offsets = PackedOffsets.NONE;
 
+    /** How many offsets one search covers; see {@link #apply(Latest, long)}. */
+    private long span = Long.MAX_VALUE;
+
     /** Compaction may have removed a key for a newer record. The batch is complete when the table has read that. */
     private LogEnd completeAt = LogEnd.ZERO;
 
@@ -60,6 +63,10 @@ final class Backfill {
     boolean isOverdue() {
         Long next = table.ranges().of(kind).higherKey(loadedUpTo);
         return next != null && next <= table.ranges().servedUpTo(kind);
+    }
+
+    boolean hasWork() {
+        return table.ranges().of(kind).higherKey(loadedUpTo) != null;
     }
 
     boolean awaitsRead() {
@@ -93,18 +100,24 @@ final class Backfill {
                 setOffsets(PackedOffsets.NONE);
                 from = until;
             } else if (!offsets.isEmpty()) {
-                return Select.at(key, offsets.first(MAX_OFFSETS), table.values(), PartitionFollower.CATCH_UP_BYTES);
+                return Select.at(
+                        key, offsets.first(MAX_OFFSETS), table.valuesToLoad(), PartitionFollower.CATCH_UP_BYTES);
             } else if (from < until) {
                 List<ByteBuffer> texts = KeyRanges.originals(batch);
-                return kind == KeyRanges.Kind.KEY
+                return kind != KeyRanges.Kind.PREFIX
                         ? new FindLatest(key, texts, List.of(), from, until)
-                        : new FindLatest(key, List.of(), texts, from, until);
+                        : new FindLatest(key, List.of(), texts, from, searchEnd());
             } else if (awaitsRead()) {
                 return null;
             }
             loadedUpTo = loadingUpTo;
             completeAt = LogEnd.ZERO;
-            Iterator<Long> selected = ranges.subMap(loadedUpTo, false, partition.selectedUpTo(), true)
+            // Most checks that arise while the table loads are cancelled by later records, so they wait for those.
+            if (kind == KeyRanges.Kind.CHECK && (ranges.isEmpty() || table.isLoading())) {
+                return null;
+            }
+            long selectedUpTo = kind == KeyRanges.Kind.CHECK ? Long.MAX_VALUE : partition.selectedUpTo();
+            Iterator<Long> selected = ranges.subMap(loadedUpTo, false, selectedUpTo, true)
                     .keySet()
                     .iterator();
             if (!selected.hasNext()) {
@@ -113,25 +126,54 @@ final class Backfill {
             for (int i = 0; i < MAX_RANGES && selected.hasNext(); i++) {
                 loadingUpTo = selected.next();
             }
+            if (kind == KeyRanges.Kind.CHECK) {
+                table.checks().onBegun(loadingUpTo);
+            }
             startedMs = nowMs;
             from = partition.logStart();
             until = partition.position().offset();
         }
     }
 
-    /** @param expiryMs tombstones may have expired unseen if the batch began before this time */
+    private long searchEnd() {
+        return from + Math.min(span, until - from);
+    }
+
+    /**
+     * A filtered table can forget a key only when all older records are loaded. So if the leader has searched just the newer
+     * part of a prefix, the table asks again from the start, in parts of that size.
+     *
+     * @param expiryMs tombstones may have expired unseen if the batch began before this time
+     */
     void apply(Latest latest, long expiryMs) {
-        from = latest.restFrom();
-        until = latest.restUntil();
+        long end = searchEnd();
+        if (latest.restFrom() >= latest.restUntil()) {
+            from = end;
+            span = span < until ? span + span / 4 + 1 : span;
+        } else if (latest.restUntil() == end) {
+            from = latest.restFrom();
+        } else if (kind == KeyRanges.Kind.PREFIX && table.isFiltered()) {
+            span = Math.max(1, (end - latest.restUntil()) / 2);
+            return;
+        } else {
+            from = latest.restFrom();
+            until = latest.restUntil();
+        }
         setOffsets(latest.offsets());
         note(latest.history(), latest.end(), expiryMs);
     }
 
+    private boolean wants(byte[] key) {
+        if (kind == KeyRanges.Kind.CHECK) {
+            long check = table.checks().numberOf(key);
+            return check > loadedUpTo && check <= loadingUpTo && table.ranges().covers(key, any -> true);
+        }
+        return table.ranges().covers(key, range -> range.kind() == kind && range.number <= loadingUpTo)
+                && !table.ranges().covers(key, partition::hasLoaded);
+    }
+
     void apply(Selected selected, long expiryMs) {
-        partition.add(
-                selected,
-                key -> table.ranges().covers(key, range -> range.kind() == kind && range.number <= loadingUpTo)
-                        && !table.ranges().covers(key, partition::hasLoaded));
+        partition.add(selected, this::wants);
         setOffsets(offsets.from(selected.next().offset()));
         note(selected.history(), selected.end(), expiryMs);
         partition.prune();

@@ -32,17 +32,43 @@ sealed interface Cursor {
             implements Cursor {}
 
     /**
+     * What a client was last told about its rows as a whole.
+     *
+     * @param isPartial whether rows may be missing or old
+     * @param warnings a mask of {@link Warning}s
+     */
+    record Status(boolean isPartial, long total, int warnings) {
+        static final long NO_TOTAL = -1;
+    }
+
+    /** Describes the last whole token that a client got. Suffixes extend that token for as long as all three parts stay the same. */
+    record TokenBase(long fingerprint, long timePeriod, long changePeriod) {}
+
+    /**
      * The client gets the changes after {@code since} up to {@code end}, and has those up to {@code at}.
      *
-     * @param isPartial whether the client was last told that rows may be missing or old
+     * @param tokenBase null if the client has no token that a suffix could extend
      */
-    record Round(long selection, long since, long at, long end, boolean isPartial) implements Cursor {
-        static Round finished(long selection, long end, boolean isPartial) {
-            return new Round(selection, end, end, end, isPartial);
+    record Round(long selection, long since, long at, long end, Status status, @Nullable TokenBase tokenBase)
+            implements Cursor {
+        static Round finished(long selection, long end, Status status) {
+            return new Round(selection, end, end, end, status, null);
         }
 
         boolean isFinished() {
             return at == end;
+        }
+
+        boolean isPartial() {
+            return status.isPartial;
+        }
+
+        Round asPartial() {
+            return new Round(selection, since, at, end, new Status(true, status.total, status.warnings), null);
+        }
+
+        Round with(TokenBase base) {
+            return new Round(selection, since, at, end, status, base);
         }
     }
 }

@@ -26,12 +26,15 @@ final class KeyRanges {
     private static final int RANGE_BYTES = 480;
 
     /** The range of a filter without keys. Unlike the empty prefix, it has the records without a key. */
-    private static final KeyIndex.Entry EVERYTHING = new KeyIndex.Entry(ByteBuffer.allocate(0), false);
+    static final KeyIndex.Entry EVERYTHING = new KeyIndex.Entry(ByteBuffer.allocate(0), false);
 
     /** Keys and prefixes are loaded separately, because a prefix can need a long scan. */
     enum Kind {
         KEY,
-        PREFIX
+        PREFIX,
+
+        /** A key that is loaded again, within another range. {@link Checks} keeps and numbers these. */
+        CHECK
     }
 
     static final class KeyRange {
@@ -39,16 +42,18 @@ final class KeyRanges {
         final KeyIndex.Entry entry;
 
         final long number;
+        private final Kind kind;
         private int readers;
         private long releasedMs;
 
-        private KeyRange(KeyIndex.Entry entry, long number) {
+        KeyRange(KeyIndex.Entry entry, long number, Kind kind) {
+            this.kind = kind;
             this.entry = entry;
             this.number = number;
         }
 
         Kind kind() {
-            return entry.isWhole() ? Kind.KEY : Kind.PREFIX;
+            return kind;
         }
     }
 
@@ -56,6 +61,7 @@ final class KeyRanges {
     private final KeyIndex<KeyRange> byKey = new KeyIndex<>();
     private final NavigableMap<Long, KeyRange> keys = new TreeMap<>();
     private final NavigableMap<Long, KeyRange> prefixes = new TreeMap<>();
+    private final NavigableMap<Long, KeyRange> checks = new TreeMap<>();
     private final SequencedSet<KeyRange> unused = new LinkedHashSet<>();
     private final Map<Kind, Long> servedUpTo = new EnumMap<>(Kind.class);
     private long last;
@@ -84,7 +90,8 @@ final class KeyRanges {
     List<KeyRange> acquire(Filter filter) {
         List<KeyRange> acquired = new ArrayList<>();
         for (KeyIndex.Entry entry : entries(filter)) {
-            KeyRange range = byKey.computeIfAbsent(entry, first -> new KeyRange(entry, ++last));
+            KeyRange range = byKey.computeIfAbsent(
+                    entry, first -> new KeyRange(entry, ++last, entry.isWhole() ? Kind.KEY : Kind.PREFIX));
             if (of(range.kind()).put(range.number, range) == null) {
                 rows.charge(RANGE_BYTES + entry.text().remaining());
             }
@@ -118,7 +125,11 @@ final class KeyRanges {
     }
 
     NavigableMap<Long, KeyRange> of(Kind kind) {
-        return kind == Kind.KEY ? keys : prefixes;
+        return switch (kind) {
+            case KEY -> keys;
+            case PREFIX -> prefixes;
+            case CHECK -> checks;
+        };
     }
 
     long last() {

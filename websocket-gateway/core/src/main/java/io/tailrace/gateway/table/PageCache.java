@@ -10,7 +10,7 @@ import java.util.SequencedMap;
 final class PageCache {
     private static final int OVERHEAD_BYTES = 512;
 
-    private record Key(long selection, long lastChange, boolean isPartial, Cursor cursor, Credit.Grant limit) {}
+    private record Key(long selection, long lastChange, Cursor.Status status, Cursor cursor, Credit.Grant limit) {}
 
     private final SequencedMap<Key, TablePage> pages = new LinkedHashMap<>();
     private final long maxBytes;
@@ -24,7 +24,7 @@ final class PageCache {
         // Rounding lets clients with similar credit share their pages.
         Credit.Grant limit =
                 new Credit.Grant(Integer.highestOneBit(credit.records()), Integer.highestOneBit(credit.bytes()));
-        Key key = new Key(selection.id, selection.changes.last(), selection.isPartial(), cursor, limit);
+        Key key = new Key(selection.id, selection.changes.last(), selection.status(), cursor, limit);
         TablePage page = pages.get(key);
         if (page == null) {
             page = selection.page(cursor, limit);

@@ -30,9 +30,10 @@ final class PartitionRows {
     private final Rows rows;
     private final Backfill keys;
     private final Backfill prefixes;
+    private final Backfill checks;
     private final NavigableSet<Version> versions = new TreeSet<>(Version.BY_OFFSET);
 
-    /** The versions that {@link Pruning} allows to forget. */
+    /** The versions without a value that a filtered table may forget, unless their key has been pinned since. */
     private final NavigableSet<Version> prunable = new TreeSet<>(Version.BY_OFFSET);
 
     /** From its {@code completeFrom} on, the table knows every key of its ranges that was written or deleted. */
@@ -43,6 +44,7 @@ final class PartitionRows {
     private long logStart;
     private long logStartHash;
     private int tombstones;
+    private long prunableBytes;
 
     /** Before this position, the table may lack a key that a client has, because an unread record has replaced it. */
     private LogEnd resumableAt = LogEnd.ZERO;
@@ -67,6 +69,7 @@ final class PartitionRows {
         this.rows = table.rows();
         this.keys = new Backfill(this, table, KeyRanges.Kind.KEY);
         this.prefixes = new Backfill(this, table, KeyRanges.Kind.PREFIX);
+        this.checks = new Backfill(this, table, KeyRanges.Kind.CHECK);
     }
 
     Position position() {
@@ -88,7 +91,15 @@ final class PartitionRows {
     }
 
     Backfill backfill(KeyRanges.Kind kind) {
-        return kind == KeyRanges.Kind.KEY ? keys : prefixes;
+        return switch (kind) {
+            case KEY -> keys;
+            case PREFIX -> prefixes;
+            case CHECK -> checks;
+        };
+    }
+
+    boolean isLoading() {
+        return keys.hasWork() || prefixes.hasWork();
     }
 
     boolean hasLoaded(KeyRanges.KeyRange range) {
@@ -102,7 +113,7 @@ final class PartitionRows {
 
     /** Returns true if the position must advance before a load or an audit can end. */
     boolean awaitsRead() {
-        return keys.awaitsRead() || prefixes.awaitsRead() || !missing.isEmpty();
+        return keys.awaitsRead() || prefixes.awaitsRead() || checks.awaitsRead() || !missing.isEmpty();
     }
 
     /** Sets the first position. It is before the last record, whose read tells the leader epoch. */
@@ -112,8 +123,7 @@ final class PartitionRows {
 
     /** Adds a record of a read at {@link #position}. {@link #advance} must follow. */
     void append(Record record) {
-        add(record, record.hasValue() && !table.keeps(record), key -> table.ranges()
-                .covers(key, any -> true));
+        add(record, false, key -> table.ranges().covers(key, any -> true));
     }
 
     /**
@@ -140,6 +150,7 @@ final class PartitionRows {
         }
         keys.onRead(isAtEnd);
         prefixes.onRead(isAtEnd);
+        checks.onRead(isAtEnd);
         startAt(start);
         removeMissing();
         prune();
@@ -255,35 +266,49 @@ final class PartitionRows {
         SelectedRecords.forEach(read.records(), (record, isValueOmitted) -> add(record, isValueOmitted, isWanted));
     }
 
+    /** The filter is applied here too, because a leader may send values that fail it. */
     private void add(Record record, boolean isValueOmitted, Predicate<byte[]> isWanted) {
-        Version version = new Version(partition, record, isValueOmitted);
-        Version known = version.offset < position.offset() ? rows.get(version.key, partition) : null;
-        if (version.offset >= logStart
-                && (known == null || known.offset < version.offset)
-                && isWanted.test(version.key)) {
-            add(version);
+        byte[] key = RowKeys.of(record.key());
+        Version known = record.offset() < position.offset() ? rows.get(key, partition) : null;
+        if (record.offset() >= logStart && (known == null || known.offset < record.offset()) && isWanted.test(key)) {
+            add(new Version(partition, key, record, isValueOmitted || (record.hasValue() && !table.keeps(record))));
         }
     }
 
     private void add(Version version) {
         versions.add(version);
         tombstones += version.isTombstone ? 1 : 0;
-        if (table.pruning().onAdded(version)) {
-            prunable.add(version);
+        if (table.isFiltered()) {
+            table.checks().admit(version);
         }
         Version replaced = rows.replace(version.key, partition, version);
         if (replaced != null) {
             unlink(replaced);
         }
+        if (table.isFiltered() && !version.hasValue()) {
+            table.unpin(version.key);
+        }
+    }
+
+    void markPrunable(Version version) {
+        prunableBytes += prunable.add(version) ? version.heapBytes() : 0;
+    }
+
+    private void unmarkPrunable(Version version) {
+        prunableBytes -= prunable.remove(version) ? version.heapBytes() : 0;
     }
 
     /** Forgets old versions that fail the filter. Each must stay while a load could still add an older one of its key. */
     void prune() {
         long below = Math.min(keys.lowestPending(), prefixes.lowestPending());
-        while (!prunable.isEmpty()
-                && prunable.first().offset < below
-                && table.pruning().tryPrune(prunable.size())) {
-            remove(prunable.first());
+        while (prunableBytes > table.maxUnmatchedBytes() && prunable.first().offset < below) {
+            Version oldest = prunable.first();
+            if (table.checks().pins(oldest.key)) {
+                unmarkPrunable(oldest);
+            } else {
+                table.checks().onForgotten(oldest);
+                remove(oldest);
+            }
         }
     }
 
@@ -296,11 +321,14 @@ final class PartitionRows {
     void drop(Version version) {
         rows.replace(version.key, partition, null);
         unlink(version);
+        if (table.isFiltered() && version.hasValue()) {
+            table.unpin(version.key);
+        }
     }
 
     private void unlink(Version version) {
         versions.remove(version);
-        prunable.remove(version);
+        unmarkPrunable(version);
         if (!missing.isEmpty()) {
             missing.remove(version);
         }
@@ -311,6 +339,7 @@ final class PartitionRows {
     void clear() {
         versions.clear();
         prunable.clear();
+        prunableBytes = 0;
         missing.clear();
     }
 }

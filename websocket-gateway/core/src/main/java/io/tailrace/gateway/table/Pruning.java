@@ -3,47 +3,65 @@ package io.tailrace.gateway.table;
 
 import io.tailrace.gateway.session.Partitions;
 import java.util.Arrays;
+import java.util.zip.CRC32;
 
 /**
- * Decides which keys a table with a filter on values may forget.
+ * Remembers enough about the versions that a filtered table has forgotten to rule out, in most cases, that one of them
+ * hides a new row. The other rows need {@link Checks}.
  *
- * <p>A version that fails the filter matters only if it hides a matching one in another partition. While all matching
- * versions are in their <i>home</i>, the partition that Kafka's default partitioner chooses, no version at home can do that.
- * The newest ones stay nevertheless, so that a resuming client learns of the rows that have left.
+ * <p>A forgotten version hides a row only if it is at least as new, and in another partition. The latter is impossible if
+ * one partitioner explains the places of the row and of all forgotten versions.
  */
 final class Pruning {
+    private static final int JAVA = 1;
+    private static final int LIBRDKAFKA = 2;
+    private static final int SARAMA = 4;
+
     private final int partitions;
-    private final int keptPerPartition;
-    private boolean isEnabled;
-    private boolean hasPruned;
+    private int partitioners = JAVA | LIBRDKAFKA | SARAMA;
+    private long newestForgottenMs = Long.MIN_VALUE;
 
-    /** @param keptKeys how many of the keys that fail the filter stay in all partitions together */
-    Pruning(boolean isEnabled, int partitions, int keptKeys) {
-        this.isEnabled = isEnabled;
+    Pruning(int partitions) {
         this.partitions = partitions;
-        this.keptPerPartition = keptKeys / partitions;
     }
 
-    /** Notes a new version, and returns true if the table may forget it later. */
-    boolean onAdded(Version version) {
-        if (!isEnabled || version.key.length == 0) {
-            return false;
+    void onForgotten(Version version) {
+        partitioners = explaining(version);
+        newestForgottenMs = Math.max(newestForgottenMs, version.timestampMs);
+    }
+
+    boolean mayHide(Version version) {
+        // Records without a key are never forgotten.
+        return version.key.length > 0 && version.timestampMs <= newestForgottenMs && explaining(version) == 0;
+    }
+
+    /** Returns those of the remaining partitioners that put the version where it is. */
+    private int explaining(Version version) {
+        byte[] key = Arrays.copyOfRange(version.key, 1, version.key.length);
+        int explaining = 0;
+        for (int one = JAVA; one <= SARAMA; one <<= 1) {
+            if ((partitioners & one) != 0 && hash(one, key) % partitions == version.partition) {
+                explaining |= one;
+            }
         }
-        boolean isAtHome = Partitions.OfKey.hash(Arrays.copyOfRange(version.key, 1, version.key.length)) % partitions
-                == version.partition;
-        isEnabled = isAtHome || !version.hasValue();
-        return isAtHome && !version.hasValue();
+        return explaining;
     }
 
-    /** Returns true if a partition with this many such versions must now forget one. */
-    boolean tryPrune(int versions) {
-        boolean prunes = isEnabled && versions > keptPerPartition;
-        hasPruned |= prunes;
-        return prunes;
-    }
-
-    /** Returns true if a forgotten version may hide a row. The table must then be loaded again without pruning. */
-    boolean hasFailed() {
-        return hasPruned && !isEnabled;
+    private static long hash(int partitioner, byte[] key) {
+        return switch (partitioner) {
+            case JAVA -> Partitions.OfKey.hash(key);
+            case LIBRDKAFKA -> {
+                CRC32 crc = new CRC32();
+                crc.update(key);
+                yield crc.getValue();
+            }
+            default -> {
+                int fnv1a = 0x811c9dc5;
+                for (byte next : key) {
+                    fnv1a = (fnv1a ^ (next & 0xff)) * 0x01000193;
+                }
+                yield Math.abs((long) fnv1a);
+            }
+        };
     }
 }

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.table;
 
 import io.tailrace.gateway.wire.KeyIndex;
+import io.tailrace.gateway.wire.View;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,15 @@ final class Rows {
     private final Listener listener;
     private long heapBytes;
     private long hidingTombstones;
+    private int splitKeys;
+
+    /** The last two parsed versions. A change has two, and all selections test them in a row. */
+    private @Nullable Parsed newer;
+
+    private @Nullable Parsed older;
+    private long parsedBytes;
+
+    private record Parsed(Version version, Record record) {}
 
     Rows(TableMemory memory, Listener listener) {
         this.memory = memory;
@@ -72,6 +83,7 @@ final class Rows {
             added.key = before.key;
         }
         hidingTombstones -= hashIfHiding(before);
+        splitKeys -= isSplit(before) ? 1 : 0;
         Version replaced = null;
         Version first = added;
         for (Version version = before; version != null; ) {
@@ -94,11 +106,64 @@ final class Rows {
             current.put(key, first);
         }
         hidingTombstones += hashIfHiding(first);
+        splitKeys += isSplit(first) ? 1 : 0;
         charge((added == null ? 0 : added.heapBytes()) - (replaced == null ? 0 : replaced.heapBytes()));
         if (!Objects.equals(before, first)) {
             listener.changed(key, before, first);
         }
         return replaced;
+    }
+
+    /** Lets readers see a key whose check has ended. */
+    void release(byte[] key) {
+        Version first = current.get(key);
+        boolean appears = first != null && first.isWithheld;
+        for (Version version = first; version != null; version = version.hidden) {
+            version.isWithheld = false;
+            version.isChecked = true;
+        }
+        if (appears) {
+            listener.changed(key, null, first);
+        }
+    }
+
+    /** Returns the record of a version with a value. It decodes and parses itself at most once. */
+    Record parse(Version version) {
+        if (newer != null && newer.version.equals(version)) {
+            return newer.record;
+        }
+        Parsed found = older;
+        if (found == null || !found.version.equals(version)) {
+            found = new Parsed(version, View.parsed(version.record()));
+            parsedBytes += version.heapBytes();
+        }
+        older = newer;
+        newer = found;
+        return found.record;
+    }
+
+    /** Returns a measure of the work of {@link #parse} so far. */
+    long parsedBytes() {
+        return parsedBytes;
+    }
+
+    /** Frees the parsed records, which are not charged. */
+    void forgetParsed() {
+        newer = null;
+        older = null;
+    }
+
+    private static boolean isSplit(@Nullable Version first) {
+        for (Version version = first == null ? null : first.hidden; version != null; version = version.hidden) {
+            if (!version.isTombstone) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    boolean hasSplitKeys() {
+        return splitKeys > 0;
     }
 
     private static long hashIfHiding(@Nullable Version version) {
@@ -115,6 +180,15 @@ final class Rows {
     void charge(long bytes) {
         heapBytes += bytes;
         memory.rowBytes += bytes;
+    }
+
+    void chargeWindow(long bytes) {
+        charge(bytes);
+        memory.windowBytes += bytes;
+    }
+
+    boolean areWindowsFull() {
+        return memory.areWindowsFull();
     }
 
     long heapBytes() {

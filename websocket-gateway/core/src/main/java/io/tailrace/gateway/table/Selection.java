@@ -2,67 +2,70 @@
 package io.tailrace.gateway.table;
 
 import io.tailrace.gateway.session.Credit;
-import io.tailrace.gateway.wire.KeyIndex;
+import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.wire.RowsWriter;
 import io.tailrace.gateway.wire.View;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.Collection;
+import java.util.BitSet;
 import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a table that match one view. It makes the pages for all readers of that view, and has no copy of the rows. */
+/** Makes the pages for all readers with one view and query, from their {@link Matches}. It has no copy of the rows. */
 final class Selection {
-    /** A page examines at most this many keys, so that a filter with few matches does not delay other readers. */
-    private static final int MAX_KEYS_PER_PAGE = 4096;
+    /** A client's token grows by a suffix for each change, so it gets a whole one after this many. */
+    private static final int MAX_SUFFIXES = 64;
 
     private static final AtomicLong IDS = new AtomicLong();
 
     final long id = IDS.incrementAndGet();
     final View view;
+    final TableQuery query;
     final Changes changes;
-    final Set<TableReader> readers = new LinkedHashSet<>();
+    final Matches matches;
+    final Set<TableReader> readers = new LinkedHashSet<>(2);
+
+    /** The number of the table's last change that was applied, as the index can find a selection several times. */
+    long lastOffered;
 
     private final Table table;
     private final long viewHash;
 
-    /** The keys and prefixes that the view may see, in order. No other key is sent, not even as removed. */
-    private final NavigableMap<byte[], KeyIndex.Entry> ranges = new TreeMap<>(Arrays::compareUnsigned);
+    /** Has a bit for each field of the order in which a sent row had a value; -1 before the first row. */
+    private int presentFields = -1;
 
-    Selection(Table table, View view, long viewHash, TableMemory memory) {
+    private int keySchemasSeen;
+    private boolean keySchemasDiffer;
+
+    Selection(Table table, int number, View view, TableQuery query, long viewHash, TableMemory memory) {
         this.table = table;
         this.view = view;
+        this.query = query;
         this.viewHash = viewHash;
         this.changes = new Changes(memory);
-        KeyRanges.entries(view.filter())
-                .forEach(range -> ranges.put(range.text().array(), range));
+        this.matches = new Matches(number, table, view, query, changes);
     }
 
-    Collection<KeyIndex.Entry> ranges() {
-        return ranges.values();
-    }
-
-    boolean isPartial() {
-        return table.isPartial();
-    }
-
-    boolean mayMatch(@Nullable Version version) {
-        try {
-            return version != null && version.matches(id, view);
-        } catch (RuntimeException schemaUnknown) {
-            return true; // The page repeats the test, and handles the failure.
+    Cursor.Status status() {
+        if (keySchemasSeen != table.keySchemas().count()) {
+            keySchemasDiffer = table.keySchemas().differ(view);
+            keySchemasSeen = table.keySchemas().count();
         }
+        int warnings = table.warnings()
+                | Warning.KEY_SCHEMA.when(keySchemasDiffer)
+                | Warning.ORDER.when(
+                        Integer.bitCount(presentFields) < query.orderBy().size());
+        return new Cursor.Status(table.isPartial(), matches.total(), warnings);
     }
 
     /** Returns true if a reader at this cursor has nothing to get. */
     boolean isCurrent(Cursor cursor) {
-        return cursor.equals(Cursor.Round.finished(id, changes.last(), table.isPartial()));
+        return cursor instanceof Cursor.Round it
+                && it.selection() == id
+                && it.since() == changes.last()
+                && it.status().equals(status());
     }
 
     /** Returns the last change that a reader at this cursor does not need. */
@@ -74,50 +77,98 @@ final class Selection {
         };
     }
 
-    /** Returns the page that follows a cursor. Throws if it needs a schema that the node lacks. */
+    /** Returns the page that follows a cursor, once the matches have settled. Throws if it needs a schema that the node lacks. */
     TablePage page(Cursor cursor, Credit.Grant limit) {
-        RowsWriter out = new RowsWriter(view, limit);
+        RowsWriter out = new RowsWriter(view, limit, query.isOrdered());
         if (cursor instanceof Cursor.Round it && it.selection() == id && changes.hasAllAfter(it.since())) {
-            return finish(out, false, writeChanges(it, out));
+            return finish(out, it, writeChanges(it, out));
         }
         // A tombstone that a resuming client needs can expire between two pages.
         if (cursor instanceof Cursor.Snapshot it
                 && it.selection() == id
                 && (it.resumed() == null || table.knowsChangesSince(it.resumed(), viewHash))) {
-            return finish(out, false, writeSnapshot(it, out));
+            return finish(out, null, writeSnapshot(it, out));
         }
-        TableToken token = cursor instanceof Cursor.Start it ? it.token() : null;
+        // Rows enter and leave a window without a record of their own, so positions do not tell its changes.
+        TableToken token = cursor instanceof Cursor.Start it && !query.hasLimit() ? it.token() : null;
         boolean resumes = token != null && table.knowsChangesSince(token, viewHash);
+        if (!resumes) {
+            out.reset();
+        }
         Cursor.Snapshot start = new Cursor.Snapshot(id, changes.beginRound(), null, resumes ? token : null);
-        return finish(out, !resumes, writeSnapshot(start, out));
+        return finish(out, null, writeSnapshot(start, out));
     }
 
-    private TablePage finish(RowsWriter out, boolean resets, Cursor next) {
-        return new TablePage(out, resets, next, isCurrent(next) ? table.token(viewHash) : TableToken.NONE);
+    /** @param from null in a snapshot */
+    private TablePage finish(RowsWriter out, Cursor.@Nullable Round from, Cursor next) {
+        if (!(next instanceof Cursor.Round round)) {
+            return new TablePage(out, next, TableToken.NONE);
+        }
+        if (query.hasTotal()) {
+            out.total(round.status().total());
+        }
+        if (from == null || from.status().warnings() != round.status().warnings()) {
+            out.warnings(Warning.json(round.status().warnings()));
+        }
+        if (query.hasLimit() || !isCurrent(round) || !table.isExact()) {
+            return new TablePage(out, round, TableToken.NONE);
+        }
+        if (!query.takesSuffixes()) {
+            return new TablePage(out, round, table.token(viewHash));
+        }
+        Cursor.TokenBase base = table.tokenBase(round.end() / MAX_SUFFIXES);
+        String suffix = from != null && base.equals(from.tokenBase()) ? suffix(from.since(), round.end()) : null;
+        if (suffix != null) {
+            out.extendToken();
+        }
+        return new TablePage(out, round.with(base), suffix == null ? table.token(viewHash) : suffix);
+    }
+
+    /** Returns the positions of the partitions that have caused some changes; null if those are unknown. */
+    private @Nullable String suffix(long since, long end) {
+        BitSet partitions = new BitSet();
+        for (Changes.Change change : changes.between(since, end)) {
+            Version current = table.rows().get(Utils.toArray(change.key()));
+            if (current == null || current.hidden != null) {
+                return null;
+            }
+            partitions.set(current.partition);
+        }
+        return partitions.isEmpty() ? null : table.tokenSuffix(partitions);
     }
 
     private Cursor writeSnapshot(Cursor.Snapshot from, RowsWriter out) {
         byte[] after = from.afterKey() == null ? null : Utils.toArray(from.afterKey());
         TableToken resumed = from.resumed();
-        int examined = 0;
-        for (Map.Entry<byte[], KeyIndex.Entry> range : ranges.entrySet()) {
-            Collection<Version> rest = after == null || Arrays.compareUnsigned(after, range.getKey()) < 0
-                    ? table.rows().from(range.getKey(), true)
-                    : table.rows().from(after, false);
-            for (Version version : rest) {
-                if (!RowKeys.contains(range.getValue(), version.key)) {
-                    break;
+        byte[] last = query.hasLimit()
+                ? writeWindow(after, out)
+                : matches.scan(after, version -> {
+                    if (resumed == null ? matches.test(version) : isWrittenSince(resumed, version)) {
+                        write(version.key, version, out);
+                    }
+                    return !out.isFull();
+                });
+        return last == null
+                ? Cursor.Round.finished(id, from.since(), status())
+                : new Cursor.Snapshot(id, from.since(), ByteBuffer.wrap(last), resumed);
+    }
+
+    /** Returns the last written key; null if no row follows. */
+    private byte @Nullable [] writeWindow(byte @Nullable [] after, RowsWriter out) {
+        Window window = matches.window;
+        if (window != null) {
+            byte[] last = null;
+            for (byte[] key : window.keysAfter(after)) {
+                if (window.shown(key) != null) {
+                    if (last != null && out.isFull()) {
+                        return last;
+                    }
+                    write(key, table.rows().get(key), out);
+                    last = key;
                 }
-                if (after != null && (out.isFull() || examined++ == MAX_KEYS_PER_PAGE)) {
-                    return new Cursor.Snapshot(id, from.since(), ByteBuffer.wrap(after), resumed);
-                }
-                if (resumed == null ? version.matches(id, view) : isWrittenSince(resumed, version)) {
-                    write(version.key, version, out);
-                }
-                after = version.key;
             }
         }
-        return Cursor.Round.finished(id, from.since(), table.isPartial());
+        return null;
     }
 
     private static boolean isWrittenSince(TableToken token, Version current) {
@@ -134,20 +185,26 @@ final class Selection {
         for (Changes.Change change : changes.between(from.at(), end)) {
             if (change.previous() <= from.since()) { // the key's first change in this round
                 if (out.isFull()) {
-                    return new Cursor.Round(id, from.since(), change.number() - 1, end, table.isPartial());
+                    return new Cursor.Round(id, from.since(), change.number() - 1, end, status(), null);
                 }
                 byte[] key = Utils.toArray(change.key());
                 write(key, table.rows().get(key), out);
             }
         }
-        return Cursor.Round.finished(id, end, table.isPartial());
+        return Cursor.Round.finished(id, end, status());
     }
 
     private void write(byte[] key, @Nullable Version current, RowsWriter out) {
-        if (current != null && current.matches(id, view)) {
-            out.add(current.partition, current.record());
-        } else {
+        Rank shown = matches.window == null ? null : matches.window.shown(key);
+        if (current == null || (query.hasLimit() ? shown == null : !matches.test(current))) {
             out.remove(RowKeys.original(key));
+            return;
+        }
+        out.add(current.partition, table.rows().parse(current));
+        if (query.isOrdered()) {
+            Rank rank = shown == null ? matches.rank(current) : shown;
+            presentFields = Math.max(0, presentFields) | rank.presentFields;
+            out.rank(rank.text());
         }
     }
 }

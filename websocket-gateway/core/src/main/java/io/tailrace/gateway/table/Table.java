@@ -4,9 +4,12 @@ package io.tailrace.gateway.table;
 import io.tailrace.gateway.lookup.ValueFilter;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.session.TableQuery;
+import io.tailrace.gateway.wire.FilterIndex;
 import io.tailrace.gateway.wire.KeyIndex;
 import io.tailrace.gateway.wire.View;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -15,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -32,29 +36,42 @@ final class Table {
     /** The state of a partition, including its waiting read. */
     private static final int PARTITION_BYTES = 4096;
 
-    /** Each filtered table has the leaders scan its topic, so it is charged a part of the memory that limits their number. */
-    private static final int MAX_FILTERED_TABLES = 128;
+    /** A client that takes suffixes gets a whole token at most this often, because it has a position for each partition. */
+    private static final long TOKEN_PERIOD_MS = 5_000;
+
+    private record Asked(View view, TableQuery query) {}
 
     private final Source source;
     private final TableMemory memory;
     private final Rows rows;
     private final KeyRanges ranges;
     private final ValueFilter values;
-    private final Pruning pruning;
+    private final Checks checks;
+    private final TypeCheck types;
+    private final FieldHashes fieldHashes;
+    private final KeySchemas keySchemas = new KeySchemas();
     private final Map<Integer, PartitionRows> partitions = new TreeMap<>();
-    private final Map<View, Selection> selections = new HashMap<>();
-    private final KeyIndex<Set<Selection>> selectionsByKey = new KeyIndex<>();
-    private final Set<Selection> changed = new LinkedHashSet<>();
+    private final Map<Asked, Selection> selections = new HashMap<>();
+    private final KeyIndex<FilterIndex<Selection>> selectionsByKey = new KeyIndex<>();
+    private Set<Selection> changed = new LinkedHashSet<>();
+    private int selectionCount;
+    private long changeCount;
+    private long tokenPeriod;
+    private int warnings;
     private boolean isPartial;
+    private boolean wasPartial;
 
-    Table(Source source, TableMemory memory, Pruning pruning) {
+    /** @param topicPartitions the number of partitions that producers choose from */
+    Table(Source source, TableMemory memory, int topicPartitions) {
         this.source = source;
         this.memory = memory;
         this.rows = new Rows(memory, this::onChange);
         this.ranges = new KeyRanges(rows);
         this.values = ValueFilter.of(source.kept);
-        this.pruning = pruning;
-        rows.charge(source.kept.filter().isAll() ? 0 : memory.maxRowBytes / MAX_FILTERED_TABLES);
+        this.checks = new Checks(rows, ranges, new Pruning(topicPartitions));
+        this.types = new TypeCheck(source.kept);
+        this.fieldHashes = new FieldHashes(rows);
+        memory.filteredTables += isFiltered() ? 1 : 0;
     }
 
     Rows rows() {
@@ -65,21 +82,85 @@ final class Table {
         return ranges;
     }
 
-    ValueFilter values() {
-        return values;
+    Checks checks() {
+        return checks;
     }
 
-    /** Returns true if a reader may need the record's value. */
+    TypeCheck types() {
+        return types;
+    }
+
+    FieldHashes fieldHashes() {
+        return fieldHashes;
+    }
+
+    KeySchemas keySchemas() {
+        return keySchemas;
+    }
+
+    /** Returns true if the table keeps only the values that pass one filter, and forgets most other keys. */
+    boolean isFiltered() {
+        return !source.kept.filter().isAll();
+    }
+
+    /** Returns the values that leaders must send. The check of types needs those that fail the filter too. */
+    ValueFilter valuesToLoad() {
+        return types.hasPassed() ? values : ValueFilter.ALL;
+    }
+
+    /** Returns true if a reader of the table may get this record, which has a value. */
     boolean keeps(Record record) {
+        if (!isFiltered()) {
+            return true;
+        }
+        types.note(record);
         try {
             return source.kept.shows(record);
-        } catch (IllegalStateException schemaUnknown) {
-            return true; // The reader repeats the test, and handles the failure.
+        } catch (RuntimeException schemaUnknown) {
+            return true; // The page repeats the test, and handles the failure.
         }
     }
 
-    Pruning pruning() {
-        return pruning;
+    /** Returns how much each partition may keep of the newest keys that fail the filter, for clients that resume. */
+    long maxUnmatchedBytes() {
+        return memory.maxUnmatchedBytes() / partitions.size();
+    }
+
+    /** Offers all versions of a key for pruning, unless the table still needs them. */
+    void unpin(byte[] key) {
+        checks.cancelIfUnneeded(key);
+        if (key.length > 0 && !checks.pins(key)) {
+            for (Version version = rows.get(key); version != null; version = version.hidden) {
+                Objects.requireNonNull(partitions.get(version.partition)).markPrunable(version);
+            }
+        }
+    }
+
+    void prune() {
+        partitions.values().forEach(PartitionRows::prune);
+    }
+
+    /** Returns true if a partition has yet to load a key or prefix. */
+    boolean isLoading() {
+        return partitions.values().stream().anyMatch(PartitionRows::isLoading);
+    }
+
+    /** Shows the rows whose keys all partitions have loaded again. */
+    void finishChecks() {
+        if (!checks.isEmpty()) {
+            long loadedUpTo = partitions.values().stream()
+                    .mapToLong(it -> it.backfill(KeyRanges.Kind.CHECK).loadedUpTo())
+                    .min()
+                    .orElse(0);
+            while (!checks.areDoneUpTo(loadedUpTo)) {
+                unpin(checks.finishFirst());
+            }
+        }
+    }
+
+    /** Returns true if a record of a key is hidden by one in another partition. */
+    boolean hasSplitKeys() {
+        return rows.hasSplitKeys();
     }
 
     /** Frees the ranges that have had no reader since this time, and the rows that only they contain. */
@@ -100,24 +181,26 @@ final class Table {
         return added;
     }
 
-    Selection select(View view) {
-        return selections.computeIfAbsent(view, first -> {
-            Selection added =
-                    new Selection(this, view, TableToken.hash(source.topicId, source.partitions, view), memory);
-            added.ranges().forEach(range -> selectionsByKey
-                    .computeIfAbsent(range, key -> new LinkedHashSet<>())
-                    .add(added));
+    Selection select(View view, TableQuery query) {
+        return selections.computeIfAbsent(new Asked(view, query), first -> {
+            long hash = TableToken.hash(source.topicId, source.partitions, view, query);
+            Selection added = new Selection(this, ++selectionCount, view, query, hash, memory);
+            added.matches.ranges.forEach(range -> selectionsByKey
+                    .computeIfAbsent(range, key -> new FilterIndex<>())
+                    .add(view, added));
             return added;
         });
     }
 
     void remove(Selection selection) {
-        selections.remove(selection.view);
+        selections.remove(new Asked(selection.view, selection.query));
         changed.remove(selection);
         selection.changes.forgetUpTo(Long.MAX_VALUE);
-        for (KeyIndex.Entry range : selection.ranges()) {
-            Set<Selection> others = selectionsByKey.get(range);
-            if (others != null && others.remove(selection) && others.isEmpty()) {
+        selection.matches.close();
+        for (KeyIndex.Entry range : selection.matches.ranges) {
+            FilterIndex<Selection> others = Objects.requireNonNull(selectionsByKey.get(range));
+            others.remove(selection.view, selection);
+            if (others.isEmpty()) {
                 selectionsByKey.remove(range);
             }
         }
@@ -128,34 +211,52 @@ final class Table {
     }
 
     private void onChange(byte[] key, @Nullable Version before, @Nullable Version after) {
-        ByteBuffer wrapped = ByteBuffer.wrap(key);
-        offer(selectionsByKey.of(wrapped), wrapped, before, after);
-        for (int length : selectionsByKey.lengths()) {
-            offer(selectionsByKey.of(wrapped, length), wrapped, before, after);
+        if (before == null && keySchemas.note(key)) {
+            changed.addAll(selections.values());
         }
+        long number = ++changeCount;
+        Consumer<Selection> apply = selection -> {
+            if (selection.lastOffered != number && selection.matches.onChange(key, before, after)) {
+                changed.add(selection);
+            }
+            selection.lastOffered = number;
+        };
+        offer(after, apply);
+        offer(before, apply);
     }
 
-    private void offer(
-            @Nullable Set<Selection> candidates, ByteBuffer key, @Nullable Version before, @Nullable Version after) {
-        if (candidates != null) {
-            for (Selection selection : candidates) {
-                if (selection.mayMatch(after) || selection.mayMatch(before)) {
-                    selection.changes.add(key);
-                    changed.add(selection);
-                }
+    /** Finds the selections that a version may match. */
+    private void offer(@Nullable Version version, Consumer<Selection> apply) {
+        if (version != null && version.hasValue()) {
+            ByteBuffer key = ByteBuffer.wrap(version.key);
+            offer(selectionsByKey.of(key), version, apply);
+            for (int length : selectionsByKey.lengths()) {
+                offer(selectionsByKey.of(key, length), version, apply);
             }
         }
     }
 
+    private void offer(@Nullable FilterIndex<Selection> candidates, Version version, Consumer<Selection> apply) {
+        if (candidates != null) {
+            candidates.forEachCandidate(rows.parse(version), apply);
+        }
+    }
+
     /** Returns the selections that have news for their readers since the last call. */
-    List<Selection> takeChanged() {
-        List<Selection> taken = List.copyOf(changed);
-        changed.clear();
+    Collection<Selection> takeChanged() {
+        rows.forgetParsed();
+        if (wasPartial != isPartial()) {
+            wasPartial = isPartial();
+            changed.addAll(selections.values());
+        }
+        // Clearing the set would take time in proportion to its greatest size.
+        Set<Selection> taken = changed;
+        changed = new LinkedHashSet<>();
         return taken;
     }
 
     boolean isPartial() {
-        return isPartial;
+        return isPartial || checks.withholdShownRow();
     }
 
     void setPartial(boolean partial) {
@@ -165,11 +266,37 @@ final class Table {
         }
     }
 
-    /** Returns the token for a client that has all current rows of a view. */
-    String token(long viewHash) {
-        if (!isExact()) {
-            return TableToken.NONE;
+    int warnings() {
+        return warnings;
+    }
+
+    void warn(Warning warning, boolean applies) {
+        int next = (warnings & ~warning.when(true)) | warning.when(applies);
+        if (next != warnings) {
+            warnings = next;
+            changed.addAll(selections.values());
         }
+    }
+
+    void tick(long nowMs) {
+        tokenPeriod = nowMs / TOKEN_PERIOD_MS;
+    }
+
+    Cursor.TokenBase tokenBase(long changePeriod) {
+        return new Cursor.TokenBase(fingerprint(0), tokenPeriod, changePeriod);
+    }
+
+    /** Returns the text that moves some positions of a token to the current ones. */
+    String tokenSuffix(BitSet moved) {
+        Map<Integer, Position> positions = new TreeMap<>();
+        moved.stream()
+                .forEach(it -> positions.put(
+                        it, Objects.requireNonNull(partitions.get(it)).position()));
+        return TableToken.suffix(positions);
+    }
+
+    /** Returns the token for a client that has all current rows of a view. The table must be exact. */
+    String token(long viewHash) {
         Map<Integer, Position> positions = new TreeMap<>();
         partitions.forEach((number, partition) -> positions.put(number, partition.position()));
         return new TableToken(fingerprint(viewHash), positions).text();
@@ -184,8 +311,9 @@ final class Table {
                         .allMatch(it -> it.getValue().knowsChangesSince(token.position(it.getKey())));
     }
 
-    private boolean isExact() {
-        return partitions.values().stream().allMatch(PartitionRows::isExact);
+    /** Returns true if the rows are those of the log up to the positions, which tokens require. */
+    boolean isExact() {
+        return checks.isEmpty() && partitions.values().stream().allMatch(PartitionRows::isExact);
     }
 
     private long fingerprint(long viewHash) {
@@ -199,6 +327,8 @@ final class Table {
     void clear() {
         List.copyOf(selections.values()).forEach(this::remove);
         partitions.values().forEach(PartitionRows::clear);
+        checks.clear();
+        memory.filteredTables -= isFiltered() ? 1 : 0;
         rows.clear();
     }
 }

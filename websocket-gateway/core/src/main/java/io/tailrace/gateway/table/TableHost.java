@@ -4,6 +4,7 @@ package io.tailrace.gateway.table;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.lookup.Turns;
+import io.tailrace.log.LogConfig;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -12,7 +13,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -47,7 +49,8 @@ final class TableHost {
     private final TableFeed feed;
     private final Turns keySearches;
     private final Turns prefixSearches;
-    private final Map<Integer, PartitionFollower> followers = new TreeMap<>();
+    private final Map<Integer, PartitionFollower> followers = new ConcurrentSkipListMap<>();
+    private final Set<TableReader> admitted = ConcurrentHashMap.newKeySet();
     private final Set<TableReader> arrived = new LinkedHashSet<>();
     private final Set<TableReader> syncing = new LinkedHashSet<>();
     private final Set<TableReader> loading = new LinkedHashSet<>();
@@ -56,6 +59,12 @@ final class TableHost {
     private TopicImage topic;
     private long deleteRetentionMs;
     private long servedBytes;
+    private long startedChecks;
+
+    /** The last check at {@link #checkMarkMs}. While it is pending, rows have been withheld since that time. */
+    private long checkMark;
+
+    private long checkMarkMs;
     private boolean isPausing;
     private boolean isClosed;
 
@@ -90,7 +99,7 @@ final class TableHost {
     }
 
     Turns searches(KeyRanges.Kind kind) {
-        return kind == KeyRanges.Kind.KEY ? keySearches : prefixSearches;
+        return kind == KeyRanges.Kind.PREFIX ? prefixSearches : keySearches;
     }
 
     /**
@@ -134,18 +143,19 @@ final class TableHost {
                 : request.get().compose(response -> {
                     if (!isClosed()) {
                         apply.accept(response);
-                        if (table.pruning().hasFailed()) {
-                            lane.rebuild(this);
-                        }
                     }
                     return Future.succeededFuture();
                 });
     }
 
     /** Applies the topic's current settings, and follows its new partitions. */
-    void update(TopicImage current, long retentionMs) {
+    void update(TopicImage current, LogConfig config) {
         topic = current;
-        deleteRetentionMs = retentionMs;
+        deleteRetentionMs = config.compaction().deleteRetentionMs();
+        LogConfig.RetentionConfig retention = config.retention();
+        table.warn(
+                Warning.RETENTION,
+                retention.deletes() && (retention.retentionMs() >= 0 || retention.retentionBytes() >= 0));
         for (int partition : source.partitions().among(topic.partitions().size())) {
             if (!isClosed && !followers.containsKey(partition)) {
                 PartitionFollower follower = new PartitionFollower(
@@ -167,22 +177,72 @@ final class TableHost {
         table.ranges().release(reader.ranges, SteadyClock.nowMs());
         arrived.remove(reader);
         syncing.remove(reader);
+        admitted.remove(reader);
         loading.remove(reader);
         if (selection != null && selection.readers.remove(reader) && selection.readers.isEmpty()) {
             table.remove(selection);
         }
     }
 
+    /** Ends all readers of a selection. */
+    void end(Selection selection, Matches.Failure failure) {
+        for (TableReader reader : List.copyOf(selection.readers)) {
+            reader.leave();
+            reader.fail(failure.code(), failure.text());
+        }
+    }
+
+    /** Returns the readers that get rows. Any thread may call this. */
+    Set<TableReader> admitted() {
+        return admitted;
+    }
+
+    /**
+     * Returns for how long the readers may have lacked a committed record. The time until the next tick compares the table
+     * with the log does not count. Any thread may call this.
+     */
+    long lagMs(long nowMs) {
+        long lagMs = 0;
+        for (PartitionFollower follower : followers.values()) {
+            lagMs = Math.max(lagMs, nowMs - follower.currentAsOfMs() - TableLane.TICK_MS);
+        }
+        return admitted.isEmpty() ? 0 : lagMs;
+    }
+
     void tick(long nowMs) {
         followers.values().forEach(follower -> follower.tick(nowMs));
         feed.tick();
+        table.tick(nowMs);
         updatePartial();
         trimChanges();
         onProgress();
     }
 
-    private void updatePartial() {
-        table.setPartial(followers.values().stream().anyMatch(PartitionFollower::isPartial));
+    void updatePartial() {
+        long nowMs = SteadyClock.nowMs();
+        Checks checks = table.checks();
+        if (checks.areDoneUpTo(checkMark)) {
+            checkMark = checks.last();
+            checkMarkMs = nowMs;
+        }
+        table.setPartial(followers.values().stream().anyMatch(PartitionFollower::isPartial)
+                || Math.max(lagMs(nowMs), nowMs - checkMarkMs) > LagWatch.MAX_LAG_MS
+                || areChecksStuck(nowMs));
+    }
+
+    /** Returns true if checks wait for a partition that is unreadable. */
+    private boolean areChecksStuck(long nowMs) {
+        return !table.checks().isEmpty()
+                && followers.values().stream().anyMatch(follower -> Stream.of(KeyRanges.Kind.values())
+                        .anyMatch(kind -> follower.settledUpTo(kind, nowMs) == Long.MAX_VALUE));
+    }
+
+    private void advanceChecks() {
+        table.finishChecks();
+        if (startedChecks < table.checks().last() && !table.isLoading()) {
+            startedChecks = table.checks().last();
+            lane.execute(() -> followers.values().forEach(PartitionFollower::load));
+        }
     }
 
     /** Frees the changes that all readers have. */
@@ -204,6 +264,7 @@ final class TableHost {
         if (isClosed()) {
             return;
         }
+        advanceChecks();
         if (!syncing.isEmpty() && followers.values().stream().allMatch(PartitionFollower::isSynced)) {
             loading.addAll(syncing);
             syncing.clear();
@@ -224,12 +285,18 @@ final class TableHost {
         for (KeyRanges.Kind kind : KeyRanges.Kind.values()) {
             followers.values().forEach(follower -> settled.merge(kind, follower.settledUpTo(kind, nowMs), Math::min));
         }
-        if (!settled.equals(settledUpTo)) {
+        if (!settled.equals(settledUpTo) || table.checks().last() > 0) {
+            boolean isStuck = areChecksStuck(nowMs);
             settledUpTo = settled;
             for (TableReader reader : List.copyOf(loading)) {
                 if (reader.ranges.stream().allMatch(range -> range.number <= settled.getOrDefault(range.kind(), 0L))) {
-                    loading.remove(reader);
-                    reader.admit(table);
+                    reader.awaitedCheck =
+                            Math.min(reader.awaitedCheck, table.checks().last());
+                    if (isStuck || table.checks().areDoneUpTo(reader.awaitedCheck)) {
+                        loading.remove(reader);
+                        admitted.add(reader);
+                        reader.admit(table);
+                    }
                 }
             }
             updatePartial();
@@ -266,6 +333,7 @@ final class TableHost {
         feed.close();
         List<TableReader> readers = readers();
         loading.clear();
+        admitted.clear();
         syncing.clear();
         arrived.clear();
         table.clear();

@@ -13,15 +13,18 @@ import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.View;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.internal.ContextInternal;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToLongFunction;
@@ -43,11 +46,11 @@ final class TableLane {
     /** Beyond this many filters on values, one copy of the rows is cheaper than a scan of the topic for each. */
     private static final int MAX_FILTERED_BY_CHOICE = 4;
 
-    /** A pruned table keeps one key that fails its filter for this many bytes of the limit for rows. */
-    private static final int BYTES_PER_UNMATCHED_KEY = 8192;
+    /** Each filtered table scans its topic once, and then tests every record. */
+    private static final int MAX_FILTERED = 128;
 
     private static final int MAX_READS_IN_FLIGHT = 4;
-    private static final long TICK_MS = 1_000;
+    static final long TICK_MS = 1_000;
 
     /** How long rows stay without readers, unless their memory is needed. */
     private static final long IDLE_MS = 300_000;
@@ -92,8 +95,8 @@ final class TableLane {
         });
     }
 
-    TableReader open(Uuid topicId, Partitions partitions, View view, TableReader.Listener listener) {
-        TableReader reader = new TableReader(this, topicId, partitions, view, listener);
+    TableReader open(Uuid topicId, Partitions partitions, View view, TableQuery query, TableReader.Listener listener) {
+        TableReader reader = new TableReader(this, topicId, partitions, view, query, listener);
         wasUsed = true;
         execute(() -> place(reader));
         return reader;
@@ -171,6 +174,11 @@ final class TableLane {
         return hosts.values().stream().map(TableHost::usage);
     }
 
+    /** Any thread may call this. */
+    Collection<TableHost> hosts() {
+        return hosts.values();
+    }
+
     private void place(TableReader reader) {
         if (!isTicking) {
             isTicking = true;
@@ -183,14 +191,30 @@ final class TableLane {
         }
         Table.Source source = sourceOf(reader);
         if (source == null) {
+            // After "limit", clients build the table from a subscription, which would keep rows that stop matching.
+            boolean mayFallBack = !testsValues(reader) && !reader.query.isOrdered() && !reader.query.hasTotal();
             reader.fail(
-                    ErrorCode.LIMIT,
+                    mayFallBack ? ErrorCode.LIMIT : ErrorCode.TOO_LARGE,
                     "the table of " + topic.name() + " does not fit into the " + (memory.maxRowBytes >> 20)
-                            + " MiB that this node has for all tables; use a narrower filter, or a larger heap (TAILRACE_HEAP)");
+                            + " MiB that this node has for all tables; select fewer rows, best by a key prefix,"
+                            + " or use a larger heap (TAILRACE_HEAP)");
             return;
         }
-        TableHost host = hosts.computeIfAbsent(source, first -> newHost(source, topic, true));
-        host.update(topic, deps.deleteRetentionMs().applyAsLong(topic));
+        TableHost host = hosts.get(source);
+        if (host == null) {
+            host = new TableHost(
+                    this,
+                    source,
+                    topic,
+                    new Table(source, memory, topic.partitions().size()));
+            host.table()
+                    .warn(
+                            Warning.MEMORY,
+                            host.table().isFiltered() && filteredOf(topic.id()).size() >= MAX_FILTERED_BY_CHOICE);
+            hosts.put(source, host);
+            node.watch.start();
+        }
+        host.update(topic, deps.configs().apply(topic));
         reader.moveTo(host);
         reader.wake();
         host.add(reader);
@@ -202,7 +226,7 @@ final class TableLane {
         Table.Source shared = new Table.Source(reader.topicId, reader.partitions, ALL, filter.restrictsKey());
         Table.Source own = new Table.Source(reader.topicId, reader.partitions, reader.view.withoutEncoding(), false);
         boolean mayShare = !isOversized(shared) && !isOversized(shareOf(reader));
-        if (filter.headers().isEmpty() && filter.fields().isEmpty()) {
+        if (!testsValues(reader)) {
             return mayShare ? shared : null;
         }
         if (hosts.containsKey(own)) {
@@ -214,22 +238,31 @@ final class TableLane {
         if (isOversized(own)) {
             return null;
         }
-        long filtered = hosts.keySet().stream()
-                .filter(it -> it.topicId().equals(reader.topicId) && !it.kept().equals(ALL))
-                .count();
-        return mayShare && filtered >= MAX_FILTERED_BY_CHOICE ? shared : own;
+        List<TableHost> filtered = filteredOf(reader.topicId);
+        if (mayShare && filtered.size() >= MAX_FILTERED_BY_CHOICE) {
+            return shared;
+        }
+        if (filtered.size() >= MAX_FILTERED) {
+            filtered.forEach(host -> dropUnused(host, Long.MAX_VALUE));
+        }
+        return filteredOf(reader.topicId).size() < MAX_FILTERED ? own : null;
+    }
+
+    private static boolean testsValues(TableReader reader) {
+        Filter filter = reader.view.filter();
+        return !filter.headers().isEmpty() || !filter.fields().isEmpty();
+    }
+
+    private List<TableHost> filteredOf(Uuid topicId) {
+        return hosts.values().stream()
+                .filter(it ->
+                        it.source().topicId().equals(topicId) && it.table().isFiltered())
+                .toList();
     }
 
     /** Names the part that a reader has of the table by key. */
     private static Table.Source shareOf(TableReader reader) {
         return new Table.Source(reader.topicId, reader.partitions, reader.view.withoutEncoding(), true);
-    }
-
-    private TableHost newHost(Table.Source source, TopicImage topic, boolean mayPrune) {
-        Pruning pruning = new Pruning(
-                mayPrune && !source.kept().equals(ALL), topic.partitions().size(), (int)
-                        (memory.maxRowBytes / BYTES_PER_UNMATCHED_KEY));
-        return new TableHost(this, source, topic, new Table(source, memory, pruning));
     }
 
     private boolean isOversized(Table.Source source) {
@@ -242,9 +275,6 @@ final class TableLane {
             List<TableReader> readers = host.close();
             reportRowBytes();
             hosts.remove(host.source());
-            if (host.table().pruning().hasFailed()) {
-                hosts.put(host.source(), newHost(host.source(), host.topic(), false));
-            }
             readers.forEach(this::place);
             reportRowBytes();
         }
@@ -255,9 +285,7 @@ final class TableLane {
         for (TableHost host : List.copyOf(hosts.values())) {
             metadata.image()
                     .topic(host.source().topicId())
-                    .ifPresentOrElse(
-                            topic -> host.update(topic, deps.deleteRetentionMs().applyAsLong(topic)),
-                            () -> rebuild(host));
+                    .ifPresentOrElse(topic -> host.update(topic, deps.configs().apply(topic)), () -> rebuild(host));
         }
     }
 
@@ -292,6 +320,13 @@ final class TableLane {
     }
 
     void enforceLimits() {
+        while (memory.areWindowsOverLimit()) {
+            endLargestWindow(hosts.values(), 0);
+        }
+        reportRowBytes();
+        if (isOverLimit()) {
+            hosts.values().forEach(host -> host.table().prune()); // Their shares have shrunk with each new table.
+        }
         for (reportRowBytes(); isOverLimit(); reportRowBytes()) {
             hosts.values().forEach(TableHost::updateUsage);
             TableHost.Usage victim = node.nextToEvict().orElse(null);
@@ -342,10 +377,26 @@ final class TableLane {
         }
     }
 
+    /** Returns false if no window of these tables has more than this many bytes. */
+    private static boolean endLargestWindow(Collection<TableHost> tables, long minBytes) {
+        record Found(TableHost host, Selection selection) {}
+        Optional<Found> largest = tables.stream()
+                .flatMap(host -> host.table().selections().stream().map(it -> new Found(host, it)))
+                .filter(it -> it.selection.matches.windowBytes() > minBytes)
+                .max(Comparator.comparingLong(it -> it.selection.matches.windowBytes()));
+        largest.ifPresent(it -> it.host.end(it.selection, Matches.OVERFLOW));
+        return largest.isPresent();
+    }
+
     private void evict(TableHost.Usage victim) {
         TableHost host = victim.host();
         if (victim.need() == TableHost.Need.UNUSED) {
             dropUnused(host, Long.MAX_VALUE);
+        } else if (victim.need() == TableHost.Need.SERVING
+                && endLargestWindow(List.of(host), host.heapBytes() / 1024)) {
+            LOG.debug(
+                    "{}: ended a large window, so that the other readers keep their table",
+                    host.topic().name());
         } else if (host.source().isByKey()) {
             expelLargest(host, victim.need() == TableHost.Need.LOADING ? host.waitingReaders() : host.readers());
         } else {

@@ -11,12 +11,12 @@ public final class TablePage {
     private final int count;
     private final int bytes;
 
-    TablePage(RowsWriter rows, boolean resets, Cursor next, String token) {
+    TablePage(RowsWriter rows, Cursor next, String token) {
         String state = next instanceof Cursor.Round round ? (round.isPartial() ? "partial" : "live") : "loading";
         this.next = next;
         this.count = rows.count();
         this.bytes = rows.bytes();
-        this.body = rows.take(resets, state, token);
+        this.body = rows.take(state, token);
     }
 
     public Buffer body() {

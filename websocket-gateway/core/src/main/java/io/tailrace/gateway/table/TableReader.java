@@ -5,10 +5,13 @@ import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.wire.RowsWriter;
 import io.tailrace.gateway.wire.View;
+import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,13 +19,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One client's access to a table. The client asks for one page at a time, so nothing is queued for it. Any thread may call
- * the public methods; the state belongs to its {@link TableLane}.
+ * the public methods and {@link #reportPartial}; the state belongs to its {@link TableLane}.
  */
 public final class TableReader {
     private static final Logger LOG = LoggerFactory.getLogger(TableReader.class);
     private static final long RETRY_MS = 1_000;
 
-    /** Receives the results on the thread of the tables. */
+    /** Receives the results on the threads of the tables. */
     public interface Listener {
         void onPage(TablePage page);
 
@@ -49,32 +52,40 @@ public final class TableReader {
     final Uuid topicId;
     final Partitions partitions;
     final View view;
+    final TableQuery query;
 
     /** The ranges that this reader keeps in its table. */
     List<KeyRanges.KeyRange> ranges = List.of();
+
+    /** The last of the table's {@link Checks} that must end before the first page. It is set once the ranges are loaded. */
+    long awaitedCheck = Long.MAX_VALUE;
+
+    /** The unanswered request. The thread that takes it out answers it. */
+    private final AtomicReference<@Nullable Request> request = new AtomicReference<>();
 
     private final TableLane lane;
     private final Listener listener;
     private @Nullable TableHost host;
     private @Nullable Selection selection;
-    private @Nullable Request request;
+    private long passSinceMs = Long.MAX_VALUE;
     private long lastUnneeded = Long.MAX_VALUE;
     private boolean isScheduled;
     private boolean isFailing;
     private boolean isClosed;
 
-    TableReader(TableLane lane, Uuid topicId, Partitions partitions, View view, Listener listener) {
+    TableReader(TableLane lane, Uuid topicId, Partitions partitions, View view, TableQuery query, Listener listener) {
         this.lane = lane;
         this.topicId = topicId;
         this.partitions = partitions;
         this.view = view;
+        this.query = query;
         this.listener = listener;
     }
 
     /** Asks for the next page, which comes as soon as there is one. A caller that discards it may ask again. */
     public void request(Bookmark after, Credit.Grant limit) {
+        request.set(new Request(after.cursor, limit));
         lane.execute(() -> {
-            request = new Request(after.cursor, limit);
             if (!isScheduled) {
                 serve();
             }
@@ -101,13 +112,14 @@ public final class TableReader {
     void moveTo(@Nullable TableHost next) {
         ranges = List.of();
         host = next;
+        awaitedCheck = Long.MAX_VALUE;
         selection = null;
         lastUnneeded = Long.MAX_VALUE;
     }
 
     void admit(Table table) {
         table.ranges().serve(ranges);
-        selection = table.select(view);
+        selection = table.select(view, query);
         selection.readers.add(this);
         wake();
     }
@@ -123,7 +135,7 @@ public final class TableReader {
 
     /** Serves a waiting request in a task of its own, so that readers take turns with the reads of the log. */
     void wake() {
-        if (request != null && !isScheduled) {
+        if (request.get() != null && !isScheduled) {
             isScheduled = true;
             lane.execute(this::serve);
         }
@@ -134,6 +146,9 @@ public final class TableReader {
         RegistryLag.retrying(this::tryToServe).onComplete(result -> {
             if (result.succeeded()) {
                 isScheduled = false;
+                if (result.result()) {
+                    wake();
+                }
             } else {
                 if (!isFailing) {
                     LOG.warn(
@@ -148,32 +163,65 @@ public final class TableReader {
         });
     }
 
-    private Future<Void> tryToServe() {
+    /** The result is true if the request needs another turn. */
+    private Future<Boolean> tryToServe() {
+        TableHost serving = host;
+        Request asked = request.get();
+        if (serving == null || asked == null) {
+            return Future.succeededFuture(false);
+        }
         try {
             if (selection == null) {
                 reportPartial(); // The reader's table is being loaded again.
-            } else if (request != null) {
-                lastUnneeded = selection.lastUnneeded(request.cursor);
-                if (!selection.isCurrent(request.cursor)) {
-                    deliver(lane.pages().get(selection, request.cursor, request.limit));
-                }
             }
-            return Future.succeededFuture();
+            return Future.succeededFuture(selection != null && takeTurn(serving, selection, asked));
         } catch (RuntimeException failure) {
             return Future.failedFuture(failure);
+        } finally {
+            serving.table().rows().forgetParsed();
         }
+    }
+
+    private boolean takeTurn(TableHost serving, Selection rows, Request asked) {
+        Matches.Failure failure = rows.matches.failure();
+        if (failure != null) {
+            serving.end(rows, failure);
+            return false;
+        }
+        if (!rows.matches.settle()) {
+            passSinceMs = Math.min(passSinceMs, SteadyClock.nowMs());
+            if (SteadyClock.nowMs() - passSinceMs > LagWatch.MAX_LAG_MS) {
+                reportPartial();
+            }
+            rows.matches.advance();
+            serving.onProgress();
+            return true;
+        }
+        passSinceMs = Long.MAX_VALUE;
+        if (asked.cursor instanceof Cursor.Round at
+                && at.isPartial()
+                && !serving.table().isPartial()) {
+            serving.updatePartial(); // The watch may know of a lag that this lane has yet to notice.
+        }
+        lastUnneeded = rows.lastUnneeded(asked.cursor);
+        if (!rows.isCurrent(asked.cursor)) {
+            answer(asked, lane.pages().get(rows, asked.cursor, asked.limit));
+        }
+        return false;
     }
 
     /** Tells a client that takes its rows for live that they may be old. */
-    private void reportPartial() {
-        if (host != null && request != null && request.cursor instanceof Cursor.Round at && !at.isPartial()) {
-            Cursor next = new Cursor.Round(at.selection(), at.since(), at.at(), at.end(), true);
-            deliver(new TablePage(new RowsWriter(view, request.limit), false, next, TableToken.NONE));
+    void reportPartial() {
+        Request asked = request.get();
+        if (asked != null && asked.cursor instanceof Cursor.Round at && !at.isPartial()) {
+            RowsWriter none = new RowsWriter(view, asked.limit, query.isOrdered());
+            answer(asked, new TablePage(none, at.asPartial(), TableToken.NONE));
         }
     }
 
-    private void deliver(TablePage page) {
-        request = null;
-        listener.onPage(page);
+    private void answer(Request asked, TablePage page) {
+        if (request.compareAndSet(asked, null)) {
+            listener.onPage(page);
+        }
     }
 }

@@ -8,6 +8,7 @@ import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.json.JsonArray;
 import java.nio.BufferUnderflowException;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Describes the rows that a client has, so that any node can send it only the changes. It grants no rights.
  *
  * <p>The text is Base64 of a version byte, the fingerprint, and three varints for each partition: its number, offset and epoch.
+ * Suffixes can follow. Each is a dot and Base64 of more such varints, which replace the earlier ones of their partitions.
  *
  * @param fingerprint a hash of all that changes rows without a new record: the topic's id, the filter, the start of each
  *     log, and the tombstones that hide other records
@@ -49,22 +51,34 @@ record TableToken(long fingerprint, Map<Integer, Position> positions) {
     String text() {
         ByteBuffer bytes = ByteBuffer.allocate(1 + Long.BYTES + MAX_POSITION_BYTES * positions.size());
         bytes.put(VERSION).putLong(fingerprint);
+        String text = encode(bytes, positions);
+        return text.length() > MAX_LENGTH ? NONE : text;
+    }
+
+    static String suffix(Map<Integer, Position> positions) {
+        return "." + encode(ByteBuffer.allocate(MAX_POSITION_BYTES * positions.size()), positions);
+    }
+
+    private static String encode(ByteBuffer bytes, Map<Integer, Position> positions) {
         positions.forEach((partition, position) -> {
             ByteUtils.writeVarint(partition, bytes);
             ByteUtils.writeVarlong(position.offset(), bytes);
             ByteUtils.writeVarint(position.leaderEpoch(), bytes);
         });
-        String text = Base64.getUrlEncoder().withoutPadding().encodeToString(Utils.toArray(bytes.flip()));
-        return text.length() > MAX_LENGTH ? NONE : text;
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(Utils.toArray(bytes.flip()));
     }
 
     /** Returns null for any text that is not a token of this version. */
     static @Nullable TableToken parse(String text) {
-        if (text.length() <= NONE.length() || text.length() > MAX_LENGTH) {
+        if (text.length() <= NONE.length() || text.length() > 2 * MAX_LENGTH) {
             return null;
         }
         try {
-            ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
+            ByteBuffer bytes = ByteBuffer.allocate(text.length());
+            for (String part : text.split("\\.", -1)) {
+                bytes.put(Base64.getUrlDecoder().decode(part));
+            }
+            bytes.flip();
             if (bytes.get() != VERSION) {
                 return null;
             }
@@ -87,7 +101,7 @@ record TableToken(long fingerprint, Map<Integer, Position> positions) {
     }
 
     /** Returns a hash of what a client reads, which is the same in every process. */
-    static long hash(Uuid topicId, Partitions partitions, View view) {
+    static long hash(Uuid topicId, Partitions partitions, View view, TableQuery query) {
         Filter filter = view.filter();
         JsonArray parts = new JsonArray()
                 .add(topicId.toString())
@@ -105,6 +119,7 @@ record TableToken(long fingerprint, Map<Integer, Position> positions) {
             parts.add(schemas.numberFormat(true).name())
                     .add(schemas.numberFormat(false).name());
         }
+        query.orderBy().forEach(it -> parts.add(JsonArray.of(it.name(), it.isDescending())));
         return hash(parts.encode());
     }
 

@@ -8,7 +8,9 @@ import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.wire.View;
+import io.tailrace.log.LogConfig;
 import io.vertx.core.Vertx;
 import java.util.Comparator;
 import java.util.List;
@@ -17,7 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.ToLongFunction;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -27,6 +29,9 @@ import org.apache.kafka.common.Uuid;
  * <p>The tables are spread over {@link TableLane}s, which share one limit for rows. Thread-safe.
  */
 public final class Tables {
+    /** The system property that lowers the memory for tables, so that tests of whole nodes reach it with little data. */
+    public static final String MAX_BYTES_PROPERTY = "io.tailrace.tables.maxBytes";
+
     /** The order in which tables give up their memory: idle ones, then loading ones, and the largest of each first. */
     static final Comparator<TableHost.Usage> EVICTION =
             Comparator.comparing(TableHost.Usage::need).thenComparingLong(it -> -it.bytes());
@@ -40,27 +45,37 @@ public final class Tables {
             TailReaders tails,
             Lookups lookups,
             MetadataView metadata,
-            ToLongFunction<TopicImage> deleteRetentionMs) {}
+            Function<TopicImage, LogConfig> configs) {}
 
     final AtomicLong rowBytes = new AtomicLong();
+    final LagWatch watch;
 
     private final List<TableLane> lanes;
     private final Map<Uuid, Integer> readers = new ConcurrentHashMap<>();
 
     /** @param maxBytes the heap for all tables together */
     public Tables(Vertx vertx, Dependencies deps, int laneCount, long maxBytes) {
+        long limitBytes = Math.min(maxBytes, Long.getLong(MAX_BYTES_PROPERTY, maxBytes));
         this.lanes = WorkerLanes.create(vertx, "tailrace-tables", laneCount).stream()
-                .map(context -> new TableLane(this, context, deps, new TableMemory(maxBytes, laneCount)))
+                .map(context -> new TableLane(this, context, deps, new TableMemory(limitBytes, laneCount)))
                 .toList();
+        this.watch =
+                new LagWatch(WorkerLanes.create(vertx, "tailrace-table-lag", 1).getFirst(), lanes);
     }
 
     /** Opens a table for a client. The view's filter must already be limited to the keys that the client may read. */
-    public TableReader open(Uuid topicId, Partitions partitions, View view, TableReader.Listener listener) {
+    public TableReader open(
+            Uuid topicId, Partitions partitions, View view, TableQuery query, TableReader.Listener listener) {
         int width = Math.min(lanes.size(), 1 + countReader(topicId, 1) / READERS_PER_LANE);
         int distance =
                 view.filter().restrictsKey() ? 1 + Math.floorMod(view.filter().hashCode(), width) : 0;
         return lanes.get(Math.floorMod(topicId.hashCode() + distance, lanes.size()))
-                .open(topicId, partitions, view, listener);
+                .open(topicId, partitions, view, query, listener);
+    }
+
+    /** Returns how far the slowest table that has readers is behind its topic. */
+    public long lagMs() {
+        return watch.lagMs();
     }
 
     /** Stops all tables. Call it after the connections have closed. */

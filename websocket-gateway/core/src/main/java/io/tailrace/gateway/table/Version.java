@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
-import io.tailrace.gateway.wire.View;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,13 +35,23 @@ final class Version {
     @Nullable
     Version hidden;
 
-    /** The selection that last tested this version, so that its readers share the result. */
-    private long testedBy = -1;
+    /** The {@link Matches} that last tested this version, so that their readers share the result. */
+    int testedBy;
 
-    private boolean matched;
+    boolean matched;
 
-    Version(int partition, Record record, boolean isValueOmitted) {
-        this.key = RowKeys.of(record.key());
+    /** See {@link FieldHashes}. */
+    int fieldHashes;
+
+    /** True until the key's {@linkplain Checks check} ends. */
+    boolean isWithheld;
+
+    /** True if the table has forgotten no version of this key since its check. */
+    boolean isChecked;
+
+    /** @param isValueOmitted true if the record is no tombstone, but no reader of the table can get it */
+    Version(int partition, byte[] key, Record record, boolean isValueOmitted) {
+        this.key = key;
         this.partition = partition;
         this.offset = record.offset();
         this.timestampMs = record.timestamp();
@@ -75,19 +84,10 @@ final class Version {
         return bytes.array();
     }
 
-    /** Returns the record of a version that {@link #matches}. */
+    /** Returns the record of a version that {@link #hasValue}. */
     Record record() {
         return DefaultRecord.readFrom(
                 ByteBuffer.wrap(Objects.requireNonNull(stored)), offset, timestampMs, RecordBatch.NO_SEQUENCE, null);
-    }
-
-    /** Returns true if this is a row of the selection. Throws if the filter needs a schema that the node lacks. */
-    boolean matches(long selection, View view) {
-        if (testedBy != selection) {
-            matched = stored != null && (view.filter().isAll() || view.showsStored(record()));
-            testedBy = selection;
-        }
-        return matched;
     }
 
     /** Orders the versions of a key as a look-up of its value does. */

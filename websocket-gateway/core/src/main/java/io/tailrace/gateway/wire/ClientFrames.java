@@ -269,13 +269,27 @@ public final class ClientFrames {
     }
 
     private static ClientFrame table(JsonFields fields) {
-        fields.only(Set.of("type", "id", "topic", "partitions", "filter", "token", "everyMs", "credit", "decode"));
+        fields.only(Set.of(
+                "type",
+                "id",
+                "topic",
+                "partitions",
+                "filter",
+                "orderBy",
+                "limit",
+                "total",
+                "token",
+                "tokenSuffix",
+                "everyMs",
+                "credit",
+                "decode"));
         JsonFields credit = fields.has("credit") ? fields.object("credit") : null;
         return new ClientFrame.OpenTable(
                 fields.number("id"),
                 fields.text("topic"),
                 Partitions.of(partitions(fields).stream().sorted().toList()),
                 Filters.of(fields.any("filter")),
+                TableQueries.of(fields),
                 fields.has("token") ? fields.text("token") : "",
                 Math.min(MAX_PAUSE_MS, fields.number("everyMs", 0)),
                 credit == null ? 0 : credit.number("records"),

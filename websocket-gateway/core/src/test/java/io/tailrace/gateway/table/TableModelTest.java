@@ -18,25 +18,32 @@ import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.SelectedRecords;
+import io.tailrace.gateway.wire.TableQueries;
 import io.tailrace.gateway.wire.View;
 import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -52,10 +59,13 @@ final class TableModelTest {
     private static final int SEEDS = TestOptions.seedCount(150);
     private static final int PARTITIONS = 3;
     private static final String OPEN = "\"json\":{\"open\":true}";
+    private static final List<String> TAGS = Arrays.asList(null, "", "a", "a\0", "a\1", "ab", "b");
 
     @Test
     void clientsEndWithTheRowsOfTheLog() {
         int resumes = 0;
+        long checks = 0;
+        int suffixes = 0;
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             World world = new World(seed);
             for (int step = 0; step < 300; step++) {
@@ -65,8 +75,64 @@ final class TableModelTest {
             world.table.clear();
             assertThat(world.memory.usedBytes()).as("memory of seed %d", seed).isZero();
             resumes += world.resumes;
+            checks += world.checks + world.table.checks().last();
+            suffixes += world.suffixes;
         }
         assertThat(resumes).as("resumes without a snapshot").isGreaterThan(SEEDS);
+        assertThat(checks).as("keys that were loaded again").isGreaterThanOrEqualTo(SEEDS / 10);
+        assertThat(suffixes).as("extended tokens").isGreaterThanOrEqualTo(SEEDS / 10);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"java", "librdkafka", "other"})
+    void theMemoryOfAFilteredTableFollowsItsRowsWithAnyPartitioner(String partitioner) {
+        World world = new World(1);
+        for (int i = 0; i < 600; i++) {
+            int partition =
+                    partitioner.equals("other") ? i % PARTITIONS : World.home("k" + i, partitioner.equals("java"));
+            world.write(partition, "k" + i, "{\"open\":" + (i % 100 == 0) + "}");
+        }
+        world.load();
+        long emptyBytes = world.memory.rowBytes;
+        world.settle();
+        assertThat(world.clients.getFirst().shown).hasSize(6);
+        assertThat(world.peakBytes - emptyBytes).isLessThan(6_000);
+        assertThat(world.table.checks().last() > 0).as("needs look-ups").isEqualTo(partitioner.equals("other"));
+    }
+
+    @Test
+    void aForgottenRecordStillHidesAnOlderOneThatArrivesInAnotherPartition() {
+        World world = new World(1);
+        world.clockMs = 1_000;
+        List.of("a", "b", "c", "d").forEach(key -> world.write(0, key, "{\"open\":false}"));
+        world.settle();
+        assertThat(world.table.rows().get(RowKeys.of(UTF_8.encode("a")))).isNull();
+        world.clockMs = 0;
+        world.write(1, "a", "{\"open\":true}");
+        world.read(1);
+        world.clients.getFirst().take(4);
+        assertThat(world.clients.getFirst().shown).isEmpty();
+        world.settle();
+        assertThat(world.table.hasSplitKeys()).isTrue();
+    }
+
+    @Test
+    void tablesByAFieldNeitherParseNorTestTheRowsOfOthers() {
+        World world = new World(0);
+        IntStream.range(0, 300).forEach(i -> world.write(0, "k" + i, "{\"state\":\"new\",\"owner\":\"u" + i + "\"}"));
+        world.settle();
+        long before = world.table.rows().parsedBytes();
+        List<World.Client> users = IntStream.range(0, 300)
+                .mapToObj(i -> world.new Client("{\"json\":{\"state\":\"new\",\"owner\":\"u" + i + "\"}}", null))
+                .toList();
+        users.forEach(it -> it.take(4));
+        assertThat(users).allMatch(it -> it.shown.size() == 1);
+        assertThat(world.table.rows().parsedBytes() - before)
+                .isLessThan(4 * world.table.rows().heapBytes());
+
+        world.write(0, "k7", "{\"state\":\"new\",\"owner\":\"u8\"}");
+        world.read(0);
+        assertThat(users.stream().filter(it -> it.selection().lastOffered > 0)).hasSizeBetween(2, 3);
     }
 
     @Test
@@ -122,7 +188,7 @@ final class TableModelTest {
         world.compact(0, 3);
         for (boolean loadsAnew : List.of(false, true)) {
             if (loadsAnew) {
-                world.load(false);
+                world.load();
             }
             PartitionRows rows = world.partitions.getFirst();
             world.reportedEnd = isEarlierRelease ? end -> new LogEnd.Exact(end + 1) : LogEnd.AtLeast::new;
@@ -170,6 +236,9 @@ final class TableModelTest {
         private List<PartitionRows> partitions;
         private long clockMs;
         private int resumes;
+        private long checks;
+        private long peakBytes;
+        private int suffixes;
         private LongFunction<LogEnd> reportedEnd = LogEnd.Exact::new;
 
         World(int seed) {
@@ -179,28 +248,48 @@ final class TableModelTest {
             String open = "{" + OPEN + "}";
             KeyScope some = KeyScope.of(List.of("a1", "c2"), List.of("b"));
             this.clients = switch (seed % 3) {
-                case 0 -> List.of(new Client("{}", null), new Client(open, null), new Client(open, null));
-                case 1 -> List.of(new Client(open, null), new Client(open, null));
+                case 0 ->
+                    List.of(
+                            new Client("{}", null),
+                            new Client(open, null),
+                            new Client(open, null, anyQuery()),
+                            new Client(open, null, anyQuery()));
+                case 1 ->
+                    List.of(
+                            new Client(open, null),
+                            new Client(open, null, anyQuery()),
+                            new Client(open, null, anyQuery()));
                 default ->
                     List.of(
+                            new Client("{}", some, anyQuery()),
                             new Client(open, some),
                             new Client("{}", KeyScope.of(List.of("a1", "b1"), List.of())),
                             new Client("{}", KeyScope.of(List.of(), List.of("a"))));
             };
             this.kept = seed % 3 == 1 ? clients.getFirst().view : View.all(Encoding.JSON_FRAME);
-            load(seed % 3 == 1);
+            // With so many other tables, each partition keeps at most one key that fails the filter.
+            memory.filteredTables = (int) (memory.maxRowBytes / 8 / (1 + random.nextInt(1_000)));
+            load();
         }
 
-        private void load(boolean prunes) {
+        private TableQuery anyQuery() {
+            List<List<String>> orders =
+                    List.of(List.of(), List.of("n"), List.of("-tag"), List.of("tag", "-$timestamp"), List.of("-$key"));
+            return TableQueries.of(
+                    orders.get(random.nextInt(orders.size())),
+                    random.nextBoolean() ? OptionalLong.of(random.nextInt(4)) : OptionalLong.empty(),
+                    random.nextBoolean(),
+                    random.nextInt(4) > 0);
+        }
+
+        private void load() {
             if (table != null) {
+                checks += table.checks().last();
                 table.clear();
             }
             inFlight.clear();
             reading.clear();
-            table = new Table(
-                    new Table.Source(Uuid.ONE_UUID, Partitions.ALL, kept, seed % 3 == 2),
-                    memory,
-                    new Pruning(prunes, PARTITIONS, PARTITIONS));
+            table = new Table(new Table.Source(Uuid.ONE_UUID, Partitions.ALL, kept, seed % 3 == 2), memory, PARTITIONS);
             partitions =
                     IntStream.range(0, PARTITIONS).mapToObj(table::addPartition).toList();
             IntStream.range(0, PARTITIONS).forEach(it -> partitions.get(it).begin(starts[it], ends[it]));
@@ -213,12 +302,13 @@ final class TableModelTest {
             int action = random.nextInt(130);
             if (action < 30) {
                 String key = random.nextInt(20) == 0 ? null : "abc".charAt(random.nextInt(3)) + "" + random.nextInt(4);
-                String value = "{\"open\":" + random.nextBoolean() + ",\"n\":" + clockMs + "}";
+                JsonObject value = JsonObject.of(
+                        "open", random.nextBoolean(), "n", clockMs, "tag", TAGS.get(random.nextInt(TAGS.size())));
                 boolean isAtHome = key != null && seed % 2 == 1 && random.nextInt(60) > 0;
                 write(
-                        isAtHome ? Partitions.OfKey.hash(bytes(key)) % PARTITIONS : partition,
+                        isAtHome ? home(key, seed % 5 < 2) : partition,
                         key,
-                        random.nextInt(4) == 0 ? null : value);
+                        random.nextInt(4) == 0 ? null : random.nextInt(20) == 0 ? "null" : value.encode());
             } else if (action < 50) {
                 read(partition);
             } else if (action < 75) {
@@ -231,7 +321,7 @@ final class TableModelTest {
                 starts[partition] = random.nextLong(starts[partition], ends[partition] + 1);
                 log.removeIf(it -> it.offset < starts[it.partition]);
             } else if (action < 92) {
-                load(seed % 3 == 1);
+                load();
             } else if (action < 96) {
                 partitions.get(partition).startAudit();
                 audit(partition);
@@ -244,10 +334,15 @@ final class TableModelTest {
             } else {
                 backfill(partition, KeyRanges.Kind.KEY);
                 backfill(partition, KeyRanges.Kind.PREFIX);
+                backfill(partition, KeyRanges.Kind.CHECK);
             }
-            if (table.pruning().hasFailed()) {
-                load(false);
-            }
+            table.finishChecks();
+        }
+
+        static int home(String key, boolean isJava) {
+            CRC32 crc = new CRC32();
+            crc.update(bytes(key));
+            return (int) ((isJava ? Partitions.OfKey.hash(bytes(key)) : crc.getValue()) % PARTITIONS);
         }
 
         void write(int partition, String key, String value) {
@@ -374,36 +469,51 @@ final class TableModelTest {
             return offsets.length > 0;
         }
 
+        private void catchUp(int partition) {
+            read(partition);
+            do {
+                read(partition);
+                peakBytes = Math.max(peakBytes, memory.rowBytes);
+            } while (audit(partition)
+                    || Stream.of(KeyRanges.Kind.values()).anyMatch(kind -> backfill(partition, kind))
+                    || partitions.get(partition).position().offset() < ends[partition]);
+            partitions.get(partition).startAudit();
+            while (audit(partition)) {
+                read(partition);
+            }
+        }
+
         void settle() {
             clients.stream().filter(it -> it.ranges.isEmpty()).forEach(Client::arrive);
+            do {
+                IntStream.range(0, PARTITIONS).forEach(this::catchUp);
+                table.finishChecks();
+            } while (!table.checks().isEmpty());
             Map<String, Stored> current = new HashMap<>();
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                read(partition);
-                do {
-                    read(partition);
-                } while (audit(partition)
-                        || backfill(partition, KeyRanges.Kind.KEY)
-                        || backfill(partition, KeyRanges.Kind.PREFIX)
-                        || partitions.get(partition).position().offset() < ends[partition]);
-                partitions.get(partition).startAudit();
-                while (audit(partition)) {
-                    read(partition);
-                }
                 lastOfEachKey(partition)
                         .forEach((key, it) -> current.merge(key, it, (a, b) -> a.timestampMs > b.timestampMs ? a : b));
             }
-            if (table.pruning().hasFailed()) {
-                load(false);
-                settle();
-            }
             for (Client client : clients) {
-                while (!table.select(client.view).isCurrent(client.cursor)) {
+                while (!client.selection().matches.settle()
+                        || !client.selection().isCurrent(client.cursor)) {
                     client.take(4);
                 }
-                Map<String, String> expected = new HashMap<>();
-                current.values().stream().filter(client::wants).forEach(it -> expected.put(it.key, it.value));
-                assertThat(client.shown).as("seed %d, %s", seed, client.view).isEqualTo(expected);
+                client.assertShows(
+                        current.values().stream().filter(client::wants).toList());
             }
+        }
+
+        private static Comparator<Stored> comparator(TableQuery.Order order) {
+            Comparator<String> texts = order.isDescending() ? Comparator.reverseOrder() : Comparator.naturalOrder();
+            return Comparator.comparing(
+                    it -> switch (order.name()) {
+                        case "$key" -> Objects.toString(it.key, "");
+                        case "$timestamp" -> "%09d".formatted(it.timestampMs);
+                        case "n" -> "%09d".formatted(new JsonObject(it.value).getLong("n", 999_999_999L));
+                        default -> new JsonObject(it.value).getString("tag");
+                    },
+                    Comparator.nullsLast(texts));
         }
 
         private final class Client {
@@ -413,11 +523,41 @@ final class TableModelTest {
             private String token = "";
             private List<KeyRanges.KeyRange> ranges = List.of();
             private Map<String, String> shown = new HashMap<>();
+            private final TableQuery query;
+            private final Map<String, String> ranks = new HashMap<>();
+            private long total = -1;
 
             Client(String filter, KeyScope scope) {
+                this(filter, scope, TableQuery.ALL);
+            }
+
+            Client(String filter, KeyScope scope, TableQuery query) {
+                this.query = query;
                 Filter asked = ClientFrames.filter(filter);
                 this.view = new View(Encoding.JSON_FRAME, scope == null ? asked : asked.within(scope));
                 this.scope = scope;
+            }
+
+            Selection selection() {
+                return table.select(view, query);
+            }
+
+            void assertShows(List<Stored> matching) {
+                Comparator<Stored> order = query.orderBy().stream()
+                        .map(World::comparator)
+                        .reduce(Comparator.comparingInt(any -> 0), Comparator::thenComparing)
+                        .thenComparing(it -> Objects.toString(it.key, ""));
+                Map<String, String> expected = new LinkedHashMap<>();
+                matching.stream().sorted(order).limit(query.limit()).forEach(it -> expected.put(it.key, it.value));
+                assertThat(shown).as("seed %d, %s, %s", seed, view, query).isEqualTo(expected);
+                assertThat(total).as("total of seed %d", seed).isEqualTo(query.hasTotal() ? matching.size() : -1);
+                if (query.isOrdered()) {
+                    assertThat(shown.keySet().stream()
+                                    .sorted(Comparator.comparing(ranks::get))
+                                    .toList())
+                            .as("seed %d, %s", seed, query)
+                            .isEqualTo(new ArrayList<>(expected.keySet()));
+                }
             }
 
             void arrive() {
@@ -426,7 +566,7 @@ final class TableModelTest {
             }
 
             void leave() {
-                table.remove(table.select(view));
+                table.remove(selection());
                 table.ranges().release(ranges, 0);
                 ranges = List.of();
                 table.dropUnused(0);
@@ -434,6 +574,7 @@ final class TableModelTest {
 
             boolean wants(Stored record) {
                 return record.value != null
+                        && !record.value.equals("null")
                         && maySee(record.key)
                         && (view.filter().fields().isEmpty() || record.value.contains("true"));
             }
@@ -452,7 +593,11 @@ final class TableModelTest {
                     return;
                 }
                 table.ranges().serve(ranges);
-                TablePage page = pages.get(table.select(view), cursor, new Credit.Grant(rows, 1_000));
+                if (!selection().matches.settle()) {
+                    selection().matches.advance(rows);
+                    return;
+                }
+                TablePage page = pages.get(selection(), cursor, new Credit.Grant(rows, 1_000));
                 JsonObject frame = new JsonObject("{" + page.body());
                 if (frame.containsKey("reset")) {
                     shown = new HashMap<>();
@@ -464,13 +609,19 @@ final class TableModelTest {
                 keys.forEach(shown::remove);
                 frame.getJsonArray("rows").stream().map(JsonObject.class::cast).forEach(row -> {
                     keys.add(row.getString("key"));
+                    if (query.isOrdered()) {
+                        ranks.put(row.getString("key"), (String)
+                                frame.getJsonArray("ranks").remove(0));
+                    }
                     shown.put(row.getString("key"), row.getString("value"));
                 });
                 assertThat(keys)
                         .hasSizeLessThanOrEqualTo(rows)
                         .doesNotHaveDuplicates()
                         .allMatch(this::maySee);
-                token = frame.getString("token");
+                token = frame.getString("token", token + frame.getString("tokenSuffix"));
+                suffixes += frame.containsKey("tokenSuffix") ? 1 : 0;
+                total = frame.getLong("total", total);
                 cursor = page.next;
             }
         }

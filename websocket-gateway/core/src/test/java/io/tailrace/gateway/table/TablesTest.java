@@ -2,22 +2,27 @@
 package io.tailrace.gateway.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.gateway.lookup.OnePartition;
 import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.View;
+import io.tailrace.log.LogConfig;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -40,6 +45,7 @@ final class TablesTest {
     private OnePartition log;
     private OnePartition.Node gateway;
     private Tables tables;
+    private volatile LogConfig config = LogConfig.from(Map.of("cleanup.policy", "compact"));
 
     @BeforeEach
     void start(@TempDir Path dir) {
@@ -51,7 +57,7 @@ final class TablesTest {
     private Tables newTables(long maxBytes) {
         return new Tables(
                 vertx,
-                new Tables.Dependencies(gateway, gateway.tails, gateway.lookups, log, topic -> Long.MAX_VALUE),
+                new Tables.Dependencies(gateway, gateway.tails, gateway.lookups, log, topic -> config),
                 2,
                 maxBytes);
     }
@@ -233,12 +239,113 @@ final class TablesTest {
         assertThat(gateway.receivedBytes).hasValueLessThan(5_000 * 25);
     }
 
+    @Test
+    void aFilteredTableThatDoesNotFitEndsWithACodeThatNoClientSwallows() throws Exception {
+        for (int i = 0; i < 30; i++) {
+            log.append("k" + i, json("{'open':true,'owner':" + i + ",'note':'" + "x".repeat(10_000) + "'}"));
+        }
+        assertThat(new Client("{'json':{'open':true}}").next()).startsWith("TOO_LARGE");
+        for (int i = 0; i < 6; i++) {
+            String page = new Client("{'json':{'owner':" + i + "}}").until("live");
+            assertThat(page).contains("k" + i, json(i < 4 ? "'warnings':[]" : "'code':'memory'"));
+        }
+        assertThat(new Client("{},'limit':1").next()).startsWith("TOO_LARGE");
+    }
+
+    @Test
+    void aStalledLaneDoesNotKeepItsTablesLive() throws Exception {
+        log.append("a", json("{'day':20823}"));
+        Client client = new Client("{}");
+        client.until("live");
+        Client blocker = new Client("{'json':{'day':{'lt':'2027-01-31'}}}", new Semaphore(0));
+        try {
+            assertThat(blocker.next()).startsWith("BAD_FRAME");
+            log.append("missed", "1");
+            assertThat(client.next()).contains("partial").doesNotContain("missed");
+            assertThat(tables.lagMs()).isGreaterThan(LagWatch.MAX_LAG_MS);
+        } finally {
+            blocker.afterError.release();
+        }
+        String page = client.next();
+        while (!page.contains("missed")) {
+            assertThat(page).contains("partial");
+            page = client.next();
+        }
+        assertThat(page.contains("live") ? page : client.until("live")).doesNotContain("reset");
+    }
+
+    @Test
+    void aFilterThatSuitsNoRowIsAnError() throws Exception {
+        log.append("a", json("{'day':20823,'mixed':1}"));
+        log.append("b", json("{'mixed':'2030-01-01'}"));
+        log.append("c", "{}");
+        assertThat(new Client("{'json':{'day':{'lt':'2027-01-31'}}}").next())
+                .startsWith("BAD_FRAME")
+                .contains("day");
+        assertThat(new Client("{'json':{'mixed':{'lt':'2027-01-31'}}}").next()).contains(json("'rows':[]"));
+        assertThat(new Client("{'json':{'absent':{'lt':5}}}").next()).contains(json("'rows':[]"));
+    }
+
+    @Test
+    void aWindowThatExceedsTheMemoryEndsOnlyItsOwnClients() throws Exception {
+        for (int i = 0; i < 10; i++) {
+            log.append("k" + i, json("{'note':'" + "x".repeat(5_000) + i + "'}"));
+        }
+        Client small = new Client("{},'orderBy':'-note','limit':1,'total':true");
+        assertThat(small.next()).contains("k9", json("'total':10"));
+        assertThat(new Client("{},'orderBy':'note','limit':10").next())
+                .startsWith("TOO_LARGE")
+                .contains("lower limit");
+        log.append("k9", "null");
+        assertThat(small.until("k8"))
+                .contains(json("'removed':['k9']"), json("'total':9"))
+                .doesNotContain("reset");
+    }
+
+    @Test
+    void warnsOfRetentionOfChangedKeySchemasAndOfAnOrderWithoutValues() throws Exception {
+        config = LogConfig.DEFAULT;
+        String key = json("{'schema':{'type':'%s'},'payload':%d}");
+        log.append(key.formatted("int32", 5), "{}");
+        log.append(key.formatted("int32", 6), "{}");
+        log.append(key.formatted("int32", 7), json("{'schema':{'type':'struct'},'payload':null}"));
+        Client client = new Client("{},'total':true");
+        assertThat(client.next()).contains("retention", json("'total':2")).doesNotContain("key-schema", "orderBy");
+        log.append(key.formatted("int64", 5), "null");
+        assertThat(client.until("key-schema")).contains("retention");
+        assertThat(new Client("{},'orderBy':'misspelt'").next()).contains(json("'code':'order'"));
+    }
+
+    @Test
+    void rejectsQueriesThatCannotBeMeant() {
+        for (String query : List.of(
+                "'orderBy':''",
+                "'orderBy':'-'",
+                "'orderBy':'a.*'",
+                "'orderBy':{'a':'desc'}",
+                "'orderBy':[null]",
+                "'orderBy':['a','b','c','d','e']",
+                "'limit':-1",
+                "'limit':10001",
+                "'limit':'5'",
+                "'total':1")) {
+            assertThatThrownBy(() -> new Client("{}," + query))
+                    .isInstanceOf(BadFrameException.class)
+                    .hasMessageContaining(query.substring(1, 6));
+        }
+    }
+
+    private static String json(String text) {
+        return text.replace('\'', '"');
+    }
+
     private final class Client implements TableReader.Listener {
         private final BlockingQueue<String> results = new LinkedBlockingQueue<>();
         private final TableReader reader;
         private final Semaphore afterError;
         private volatile TableReader.Bookmark bookmark = new TableReader.Bookmark("");
 
+        /** @param filter further fields of the frame may follow it */
         Client(String filter) {
             this(filter, new Semaphore(1));
         }
@@ -246,8 +353,10 @@ final class TablesTest {
         /** @param afterError blocks the table's lane until it has a permit */
         Client(String filter, Semaphore afterError) {
             this.afterError = afterError;
+            ClientFrame.OpenTable frame = (ClientFrame.OpenTable)
+                    ClientFrames.parse(json("{'type':'table','id':1,'topic':'t','filter':" + filter + "}"));
             reader = tables.open(
-                    Uuid.ONE_UUID, Partitions.ALL, new View(Encoding.JSON_FRAME, ClientFrames.filter(filter)), this);
+                    Uuid.ONE_UUID, Partitions.ALL, new View(Encoding.JSON_FRAME, frame.filter()), frame.query(), this);
         }
 
         String next() throws InterruptedException {

@@ -157,13 +157,17 @@ final class AsyncApiTest {
     @Test
     void describesRowsAsTheyAreSent() {
         View view = View.all(Encoding.JSON_FRAME);
-        RowsWriter rows = new RowsWriter(view, new Credit.Grant(10, 1_000));
+        RowsWriter rows = new RowsWriter(view, new Credit.Grant(10, 1_000), true);
         MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(5, new byte[] {'a'}, new byte[] {'v'}))
                 .records()
                 .forEach(record -> rows.add(0, record));
+        rows.rank("0061");
+        rows.reset();
+        rows.total(7);
+        rows.warnings("[{\"code\":\"retention\",\"text\":\"rows expire\"}]");
         rows.remove(ByteBuffer.wrap(new byte[] {(byte) 0xFF}));
         assertFits(Buffer.buffer(RowsWriter.head(1, view))
-                .appendBuffer(rows.take(true, "live", "-"))
+                .appendBuffer(rows.take("live", "-"))
                 .toJsonObject());
     }
 

@@ -64,12 +64,13 @@ class DeflateTest {
 
     private static byte[] rowsFrame(int keys, boolean packed) {
         View view = new View(Encoding.JSON_FRAME, Filter.ALL, packed);
-        RowsWriter rows = new RowsWriter(view, new Credit.Grant(keys, MOST));
+        RowsWriter rows = new RowsWriter(view, new Credit.Grant(keys, MOST), false);
+        rows.reset();
         for (int i = 0; i < keys; i++) {
             rows.remove(StandardCharsets.UTF_8.encode("key-" + i));
         }
         return Buffer.buffer(RowsWriter.head(7, view))
-                .appendBuffer(rows.take(true, "live", "-"))
+                .appendBuffer(rows.take("live", "-"))
                 .getBytes();
     }
 

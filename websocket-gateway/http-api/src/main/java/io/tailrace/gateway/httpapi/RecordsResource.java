@@ -29,12 +29,14 @@ import io.tailrace.gateway.session.NewRecord;
 import io.tailrace.gateway.session.Pace;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.StartPoint;
+import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.subscription.Delivery;
 import io.tailrace.gateway.subscription.TableSubscription;
 import io.tailrace.gateway.websocket.SocketPresence;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.gateway.wire.TableQueries;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -56,6 +58,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
 /**
@@ -151,7 +154,8 @@ final class RecordsResource {
             Answers.error(response, ErrorCode.UNKNOWN_PARTITION, choice.refusal(name));
             return;
         }
-        if (parameters.contains("last") || parameters.contains("limit")) {
+        boolean isTable = "table".equals(parameters.get("mode"));
+        if (parameters.contains("last") || (parameters.contains("limit") && !isTable)) {
             list(ctx, topic, partitions, parameters, from(ctx));
             return;
         }
@@ -177,7 +181,7 @@ final class RecordsResource {
         }
         View view = new View(Encoding.EVENTS, filter)
                 .decodedBy(decodes(parameters) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
-        if ("table".equals(parameters.get("mode"))) {
+        if (isTable) {
             TableSubscription.Params table = table(ctx, topic, choice, view);
             open(
                     ctx,
@@ -208,8 +212,15 @@ final class RecordsResource {
             }
         }
         long everyMs = optionalNumber("everyMs", ctx.queryParams()).orElse(0);
+        TableQuery query = TableQueries.of(
+                ctx.queryParam("orderBy").stream()
+                        .flatMap(paths -> Stream.of(paths.split(",", -1)))
+                        .toList(),
+                optionalNumber("limit", ctx.queryParams()),
+                truth("total", ctx.queryParams(), false),
+                false);
         return new TableSubscription.Params(
-                topic, choice, view, lastEventId(ctx), Math.min(everyMs, ClientFrames.MAX_PAUSE_MS));
+                topic, choice, view, query, lastEventId(ctx), Math.min(everyMs, ClientFrames.MAX_PAUSE_MS));
     }
 
     /** Starts an event stream if the node has memory for it and its subscription. */
@@ -296,11 +307,15 @@ final class RecordsResource {
     }
 
     private static boolean decodes(MultiMap parameters) {
-        String decode = parameters.get("decode");
-        if (decode != null && !decode.equals("true") && !decode.equals("false")) {
-            throw BadFrameException.of("decode must be true or false");
+        return truth("decode", parameters, true);
+    }
+
+    private static boolean truth(String name, MultiMap parameters, boolean fallback) {
+        String text = parameters.get(name);
+        if (text != null && !text.equals("true") && !text.equals("false")) {
+            throw BadFrameException.of(name + " must be true or false");
         }
-        return !"false".equals(decode);
+        return text == null ? fallback : text.equals("true");
     }
 
     private static Pace pace(MultiMap parameters) {

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.internal.ContextInternal;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Tells readers that their table is behind. It has a thread of its own, because a stalled lane cannot do that. Thread-safe. */
+final class LagWatch {
+    /** A table with a greater lag is partial. */
+    static final long MAX_LAG_MS = 3_000;
+
+    private static final long INTERVAL_MS = 500;
+
+    private final ContextInternal context;
+    private final List<TableLane> lanes;
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+
+    LagWatch(ContextInternal context, List<TableLane> lanes) {
+        this.context = context;
+        this.lanes = lanes;
+    }
+
+    /** Watches for as long as there are tables. */
+    void start() {
+        if (isScheduled.compareAndSet(false, true)) {
+            context.setTimer(INTERVAL_MS, due -> judge());
+        }
+    }
+
+    private void judge() {
+        isScheduled.set(false);
+        List<TableHost> hosts = hosts();
+        if (!hosts.isEmpty()) {
+            start();
+        }
+        for (TableHost host : hosts) {
+            if (host.lagMs(SteadyClock.nowMs()) > MAX_LAG_MS) {
+                host.admitted().forEach(TableReader::reportPartial);
+            }
+        }
+    }
+
+    /** Returns the greatest lag of a table that has readers. */
+    long lagMs() {
+        long nowMs = SteadyClock.nowMs();
+        return hosts().stream().mapToLong(host -> host.lagMs(nowMs)).max().orElse(0);
+    }
+
+    private List<TableHost> hosts() {
+        return lanes.stream()
+                .filter(lane -> !lane.isClosed())
+                .map(TableLane::hosts)
+                .flatMap(Collection::stream)
+                .toList();
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.wire.View;
+import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
+
+/** Finds a filter whose operands cannot be compared with any row, such as a date with a number. Its empty table would mislead. */
+final class TypeCheck {
+    private final View view;
+    private boolean hasPassed;
+    private @Nullable String mismatch;
+
+    TypeCheck(View view) {
+        this.view = view;
+        this.hasPassed = view.filter().fields().stream()
+                .allMatch(test -> test.isEquality() || test.comparison() == Filter.Comparison.NE);
+    }
+
+    /** Returns true if no further record can change the result. */
+    boolean hasPassed() {
+        return hasPassed;
+    }
+
+    /** Examines a record that the view's client may read. */
+    void note(Record record) {
+        try {
+            hasPassed = hasPassed || view.isComparable(record);
+            if (!hasPassed && mismatch == null) {
+                mismatch = view.typeMismatch(record);
+            }
+        } catch (RuntimeException schemaUnknown) {
+            hasPassed = true; // The record may be comparable. The page that needs it handles the failure.
+        }
+    }
+
+    /** Returns the error for the client, or null. */
+    @Nullable
+    String failure() {
+        return hasPassed ? null : mismatch;
+    }
+}
