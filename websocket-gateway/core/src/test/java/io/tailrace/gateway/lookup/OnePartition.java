@@ -53,6 +53,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
@@ -66,6 +67,9 @@ public final class OnePartition implements MetadataView {
     public static final PartitionKey KEY = new PartitionKey(Uuid.ONE_UUID, "t", 0);
 
     public volatile boolean isDown;
+
+    /** The number of partitions, which all show the same log. */
+    public volatile int copies = 1;
 
     /** The lowest offset at which a read has begun. */
     final AtomicLong lowestRead = new AtomicLong();
@@ -150,8 +154,19 @@ public final class OnePartition implements MetadataView {
     @Override
     public synchronized ClusterImage image() {
         ClusterImage none = ClusterImage.empty("a");
-        PartitionImage partition = new PartitionImage(
-                0, replicas, replicas, List.of(), List.of(), List.of(), List.of(), replicas.getFirst(), leaderEpoch, 0);
+        List<PartitionImage> partitions = IntStream.range(0, copies)
+                .mapToObj(it -> new PartitionImage(
+                        it,
+                        replicas,
+                        replicas,
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        replicas.getFirst(),
+                        leaderEpoch,
+                        0))
+                .toList();
         SortedMap<Integer, BrokerImage> brokers = new TreeMap<>();
         for (int id = 1; id <= 3; id++) {
             brokers.put(id, new BrokerImage(id, 1, Uuid.ONE_UUID, List.of(), Optional.empty(), false, false));
@@ -160,7 +175,7 @@ public final class OnePartition implements MetadataView {
                 none.clusterId(),
                 none.version(),
                 none.controllerId(),
-                Map.of("t", new TopicImage("t", Uuid.ONE_UUID, List.of(partition), Map.of())),
+                Map.of("t", new TopicImage("t", Uuid.ONE_UUID, partitions, Map.of())),
                 Map.of(Uuid.ONE_UUID, "t"),
                 brokers,
                 none.brokerConfigs(),
@@ -255,9 +270,14 @@ public final class OnePartition implements MetadataView {
             }
             return Future.succeededFuture((R)
                     switch (request) {
-                        case Read it -> new Read.Reply(List.of(read(it.parts().getFirst())));
+                        case Read it ->
+                            new Read.Reply(it.parts().stream()
+                                    .map(OnePartition.this::read)
+                                    .toList());
                         case ListOffsets it ->
-                            new ListOffsets.Reply(List.of(locate(it.parts().getFirst())));
+                            new ListOffsets.Reply(it.parts().stream()
+                                    .map(OnePartition.this::locate)
+                                    .toList());
                         default -> ReleaseRead.Reply.DONE;
                     });
         }

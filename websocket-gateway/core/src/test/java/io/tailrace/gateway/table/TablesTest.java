@@ -253,6 +253,18 @@ final class TablesTest {
     }
 
     @Test
+    void rowsThatAForgottenKeyMayHideAppearAfterTheirLookUp() throws Exception {
+        log.copies = 2;
+        for (int i = 0; i < 600; i++) {
+            log.append("k" + i, json("{'open':" + (i == 590) + "}"));
+        }
+        Client client = new Client("{'json':{'open':true}},'total':true");
+        assertThat(client.next()).contains("k590", json("'total':1"));
+        log.append("k3", json("{'open':true}"));
+        assertThat(client.until("k3")).contains(json("'total':2")).doesNotContain("reset");
+    }
+
+    @Test
     void aStalledLaneDoesNotKeepItsTablesLive() throws Exception {
         log.append("a", json("{'day':20823}"));
         Client client = new Client("{}");
