@@ -34,7 +34,7 @@ test('a mistyped option of presence, and data that has no JSON, are named', asyn
     await assert.rejects(client.presence('t', { data }).next(), { code: 'invalid-record' }, String(data));
     await assert.rejects(client.subscribe('t', { presence: { data } }).next(), { code: 'invalid-record' }, String(data));
   }
-  await assert.rejects(client.subscribe('t', { filter: { json: { total: 5n } } }).next(), /no JSON.*BigInt/);
+  await assert.rejects(client.subscribe('t', { from: { offset: 5n } }).next(), /no JSON.*BigInt/);
   client.close();
 });
 

@@ -40,6 +40,7 @@ async function serverThat({ stream, write, type = 'text/event-stream', open = (p
   });
   const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => 'tailrace.v1.json' });
   server.on('upgrade', (request, socket, head) => {
+    socket.on('error', () => {}); // the client may abort a handshake
     if (it.lets) sockets.handleUpgrade(request, socket, head, (opened) => it.lets(opened));
     else socket.end('HTTP/1.1 426 Upgrade Required\r\nconnection: close\r\n\r\n', () => it.refused?.());
   });
