@@ -206,7 +206,7 @@ const SECONDS_IN_400_YEARS = 146_097n * 86_400n;
 
 /** Compares ISO 8601 texts as the broker's IsoTime does. Returns undefined unless both are timestamps, or both times of day. */
 function compareTimes(one, other) {
-  const [a, b] = [one, other].map((it) => TIME.exec(it)?.groups);
+  const [a, b] = [one.replace(/^\d{4}-\d\d-\d\d$/, '$&T00:00'), other].map((it) => TIME.exec(it)?.groups);
   if (!a || !b || !a.year !== !b.year) return undefined;
   // A time without an offset is in the zone of the other one.
   const [x, y] = [a, b].map((it) => epochNanos(it, a.offset && b.offset ? it.offset : 'Z'));

@@ -36,8 +36,18 @@ final class JsonRecords {
      * The fields that an input object may have. Only the key, the value and the headers are used; the others are
      * accepted so that the output of {@code consume --json} can be read back.
      */
-    private static final Set<String> FIELDS =
-            Set.of("topic", "partition", "offset", "time", "timestamp", "key", "value", "headers", "decoded");
+    private static final Set<String> FIELDS = Set.of(
+            "topic",
+            "partition",
+            "offset",
+            "time",
+            "timestamp",
+            "key",
+            "value",
+            "headers",
+            "decoded",
+            "keyPayload",
+            "payload");
 
     private final JsonParser parser;
     private final byte @Nullable [] key;

@@ -31,7 +31,8 @@ public final class RecordReader {
     private static final List<String> TIME = List.of("timestamp", "time");
 
     /** The other fields that the console and {@code consume --json} save. */
-    private static final List<String> PLACE = List.of("topic", "partition", "offset", "decoded");
+    private static final List<String> PLACE =
+            List.of("topic", "partition", "offset", "decoded", "keyPayload", "payload");
 
     private static final int MAX_DROPPED_NAMES = 20;
 

@@ -11,14 +11,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A timestamp or a time of day. Their order as strings is wrong if they differ in offset, or in the length of their fractions. */
+/** A timestamp, a date or a time of day. Their order as strings is wrong if they differ in offset, or in the length of their fractions. */
 record IsoTime(boolean hasDate, LocalDateTime local, @Nullable ZoneOffset offset) {
 
     private static final Pattern TIME = Pattern.compile(
             "(?:([-+]?\\d{4,9}-\\d\\d-\\d\\d)T)?(\\d\\d:\\d\\d(?::\\d\\d(?:\\.\\d{1,9})?)?)(Z|[-+]\\d\\d:\\d\\d)?");
 
-    /** Returns null for any other text. */
+    private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
+
+    /** Returns null for any other text. A date stands for its midnight. */
     static @Nullable IsoTime parse(String text) {
+        if (text.length() == 10 && DATE.matcher(text).matches()) {
+            return parse(text + "T00:00");
+        }
         Matcher time = text.indexOf(':') > 0 ? TIME.matcher(text) : null;
         if (time == null || !time.matches()) {
             return null;

@@ -179,7 +179,11 @@ public final class Value implements Comparable<Value> {
         if (stored != null && operand.exact != null && (!operand.isString || operand.text.length() > DOUBLE_DIGITS)) {
             return stored.compareWith(operand);
         }
-        if (time != null && operand.time != null && time.hasDate() == operand.time.hasDate()) {
+        // A date as the operand compares as a text, so it is less than all timestamps of its day.
+        if (time != null
+                && operand.time != null
+                && time.hasDate() == operand.time.hasDate()
+                && operand.text.contains(":")) {
             return Integer.signum(time.compareWith(operand.time));
         }
         return isString && operand.isString ? Integer.signum(text.compareTo(operand.text)) : UNORDERED;
