@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { deflateRawSync } from 'node:zlib';
 import { avroFile, inflated } from '../../../console/src/main/web/console/avro.js';
 import { json } from '../../../console/src/main/web/console/bytes.js';
-import { read } from '../../../console/src/main/web/console/formats.js';
+import { isChangeEvent, read } from '../../../console/src/main/web/console/formats.js';
 import { msgpack } from '../../../console/src/main/web/console/msgpack.js';
 
 const bytes = (...all) => new Uint8Array(all.flat());
@@ -95,4 +95,9 @@ test('what is none of it stays bytes', () => {
   assert.deepEqual(read(bytes(0xff, 0xfe, 0x01)), { as: 'hex', text: null });
   assert.deepEqual(read(null), { as: 'null', text: null });
   assert.deepEqual(read('{"a":1}'), { as: 'json', text: '{"a":1}' });
+});
+
+test('the events of Debezium are recognised with and without their schema', () => {
+  const values = ['{"before":null,"after":{"id":1}}', '{"schema":{"fields":[{"field":"before"', '{"before":1}', null];
+  assert.deepEqual(values.map((value) => isChangeEvent({ value })), [true, true, false, false]);
 });

@@ -38,6 +38,12 @@ export function partOf(record, part, as = 'auto') {
   return text.startsWith('"') && !truncated ? JSON.parse(text) : text;
 }
 
+/** Returns true if a value begins like Debezium's envelope, or like its schema. */
+export function isChangeEvent(record) {
+  const text = partOf(record, 'value');
+  return typeof text === 'string' && /^\{"before":.*"after":|^\{"schema":\{.*"field":"before"/.test(text);
+}
+
 /** The size in bytes of what {@link partOf} returns only the beginning of; undefined if that is complete. */
 export function cutSize(record, part, as = 'auto') {
   return partOf(record, part, as) === record[part] ? record.truncated?.[part] : record.decoded[part].truncated;

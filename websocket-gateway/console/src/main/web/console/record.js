@@ -88,7 +88,7 @@ function details(record, { topic, shown, again }) {
       menu('Copy', [['Value', () => (record.value === null ? toast('There is no value') : copy(text()))], ['Record, as JSON', () => copy(jsonLine(record).trim())], ['Link to it', () => copy(link)], ['curl that writes it', () => copy(curl(topic, record))]], { name: 'copy', kind: 'quiet small' }),
       again && button('Produce again', { name: 'send', kind: 'quiet small', onclick: () => again(record) })),
     h('div', { class: 'detail-parts' },
-      h('div', { class: 'detail-value' }, value),
+      h('div', { class: 'detail-value' }, payloadOf(record), value),
       h('dl', { class: 'meta' },
         h('dt', null, 'Partition'), h('dd', null, record.partition),
         h('dt', null, 'Offset'), h('dd', null, count(record.offset)),
@@ -98,6 +98,13 @@ function details(record, { topic, shown, again }) {
         schemaLine(topic, record, 'key', 'Key schema'),
         schemaLine(topic, record, 'value', 'Value schema'),
         h('dt', null, 'Headers'), h('dd', null, record.headers.length === 0 ? h('span', { class: 'muted' }, 'none') : record.headers.map(([header, it]) => h('div', { class: 'header-line' }, badge(visible(header)), ' ', preview(it)))))));
+}
+
+/** A search returns the payload as JSON text, and a subscription has parsed it. */
+function payloadOf(record) {
+  if (!Object.hasOwn(record, 'payload')) return null;
+  const text = typeof record.payload === 'string' ? record.payload : JSON.stringify(record.payload);
+  return [h('p', { class: 'muted' }, 'Payload, with the types of its schema'), full(text), h('p', { class: 'muted' }, 'As stored')];
 }
 
 function schemaLine(topic, record, part, title) {

@@ -8,7 +8,7 @@ import { badge, button, choice, empty, icon, menu } from './controls.js';
 import { h, put, refresh } from './dom.js';
 import { divide, parse, suggestion, unsupported } from './filter.js';
 import { count, fromInput, plural, size, toInput } from './format.js';
-import { isBinary, partOf, read } from './formats.js';
+import { isBinary, isChangeEvent, partOf, read } from './formats.js';
 import { Tail } from './live.js';
 import { mayProduce } from './permissions.js';
 import { produce } from './produce.js';
@@ -48,8 +48,9 @@ const HELP = [
 /**
  * @param known the topic as it was when it was last asked about
  * @param load asks again
+ * @param onChangeEvent called for each record that Debezium has written
  */
-export function records(page, place, topic, known, load) {
+export function records(page, place, topic, known, load, onChangeEvent) {
   const state = page.state(USUAL);
   const filter = h('input', { type: 'search', placeholder: 'Filter: text, key:a*, json.total>100', 'aria-label': 'Filter', value: state.filter, onchange: search, oninput: () => { clearTimeout(typing); typing = setTimeout(search, TYPED_MS); } });
   const partition = h('select', { 'aria-label': 'Partition', onchange: () => change({ partition: partition.value }) },
@@ -240,6 +241,7 @@ export function records(page, place, topic, known, load) {
   }
 
   function check(record) {
+    if (isChangeEvent(record)) onChangeEvent();
     const { value, schema } = shownOf(topic);
     const { problem } = isBinary(value) && !record.truncated?.value ? read(record.value, value, schema) : {};
     const undecoded = value === 'auto' && record.decoded?.value?.error;

@@ -42,6 +42,7 @@ export async function topic(page, id, tab = 'records') {
   let requests = 0;
   let lastApplied = 0;
   let lastFresh;
+  let hasDatabaseRows = false;
 
   const acts = [
     mayProduce(known) && ['Write a file', () => importFile(id, known, () => wrote())],
@@ -61,6 +62,7 @@ export async function topic(page, id, tab = 'records') {
 
   function look() {
     refresh(facts, known.internal && badge('internal'), badge(`${known.partitions} ${plural(known.partitions, 'partition')}`), keeps(known) && badge(`keeps ${keeps(known)}`),
+      hasDatabaseRows && known.cleanupPolicy?.includes('delete') && (known.retentionMs >= 0 || known.retentionBytes >= 0) && badge('live tables lose unchanged rows without cleanup.policy=compact', 'warn'),
       known.leaderless > 0 ? badge(`${known.leaderless} without a leader`, 'bad') : known.underReplicated && badge('under-replicated', 'warn'),
       h('span', { class: 'muted' }, short(known.records), ` ${plural(known.records, 'record')} · `, size(known.bytes), known.remoteBytes > 0 && ` on the nodes · ${size(known.remoteBytes)} in the remote store`));
   }
@@ -84,7 +86,7 @@ export async function topic(page, id, tab = 'records') {
   else if (tab === 'streams') streams(page, content, id);
   else if (tab === 'consumers') consumers(page, content, id, mayOn(known, 'read'));
   else if (tab === 'configuration') put(content, configTable(page, `topics/${name(id)}/configs`, { canSet: () => mayOn(known, 'alter-configs') }));
-  else wrote = records(page, content, id, () => known, load).wrote;
+  else wrote = records(page, content, id, () => known, load, () => (hasDatabaseRows = true)).wrote;
   if (tab !== 'partitions') page.every(3_000, () => load());
 
   function partitions() {

@@ -36,18 +36,11 @@ final class JsonRecords {
      * The fields that an input object may have. Only the key, the value and the headers are used; the others are
      * accepted so that the output of {@code consume --json} can be read back.
      */
-    private static final Set<String> FIELDS = Set.of(
-            "topic",
-            "partition",
-            "offset",
-            "time",
-            "timestamp",
-            "key",
-            "value",
-            "headers",
-            "decoded",
-            "keyPayload",
-            "payload");
+    private static final Set<String> FIELDS =
+            Set.of("topic", "partition", "offset", "time", "timestamp", "key", "value", "headers", "decoded");
+
+    /** The gateway adds these to a stored record. In any other object, "payload" is probably meant as the value. */
+    private static final Set<String> PAYLOADS = Set.of("keyPayload", "payload");
 
     private final JsonParser parser;
     private final byte @Nullable [] key;
@@ -103,10 +96,11 @@ final class JsonRecords {
     }
 
     private SimpleRecord record(JsonObject object, int line) {
+        boolean isStored = object.containsKey("offset") && object.containsKey("value");
         for (String field : object.fieldNames()) {
             // Reject unknown fields. The user probably meant the whole object as the value, and its data would be
             // dropped silently.
-            if (!FIELDS.contains(field)) {
+            if (!FIELDS.contains(field) && !(isStored && PAYLOADS.contains(field))) {
                 throw new IllegalArgumentException("line " + line + " is not a record: \"" + field
                         + "\" is not a record field (to write lines as they are, leave out --json; --import reads any JSON)"
                         + DidYouMean.question(field, FIELDS));

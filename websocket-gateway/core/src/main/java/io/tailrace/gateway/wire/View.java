@@ -140,11 +140,6 @@ public final class View {
         return showsAll || (keyFits(record.key()) && headersFit(record.headers()) && fieldsFit(record));
     }
 
-    /** Like {@link #shows}, for a record that does not come from a {@link BatchScan}. */
-    public boolean showsStored(Record record) {
-        return shows(record);
-    }
-
     /** Returns the record in a form that is decoded and parsed only once for all views. Those of a {@link BatchScan} have it. */
     public static Record parsed(Record record) {
         return FramedRecord.of(record);
