@@ -24,10 +24,11 @@ export async function ask(path, body, method = 'POST') {
   return result;
 }
 
-/** Creates a topic with some first records, each with a key and a value. One that exists stays as it is. */
-export async function createTopic(name, ...records) {
+/** Creates a topic, by its name or by `{ name, configs }`, with some first records, each with a key and a value. One that exists stays as it is. */
+export async function createTopic(topic, ...records) {
+  const { name = topic, configs } = topic;
   try {
-    await ask('/v1/admin/topics', { name });
+    await ask('/v1/admin/topics', { name, configs });
   } catch (failure) {
     if (failure.code === 'topic-already-exists') return;
     throw failure;

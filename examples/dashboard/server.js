@@ -10,7 +10,7 @@ const degrees = new Map(MACHINES.map((it, i) => [it, 40 + 5 * i]));
 
 await startNode();
 await createTopic('machines');
-await createTopic('repairs', ...[0, 1, 2, 3].map((ticket) => repair(ticket, 'open')));
+await createTopic({ name: 'repairs', configs: { 'cleanup.policy': 'compact' } }, ...[0, 1, 2, 3].map((ticket) => repair(ticket, 'open')));
 
 function repair(ticket, status) {
   return { key: `R-${100 + ticket}`, value: { status, machine: MACHINES[ticket % MACHINES.length], problem: PROBLEMS[ticket % PROBLEMS.length] } };
