@@ -75,7 +75,7 @@ declared.tailrace.publish('orders', { id: 1 }, { encode: 'shop.Order' });
 
 import { type Observable, from as observe } from 'rxjs';
 
-const tickets = connect().table<{ id: string }>('tickets', { filter: { key: { id: 1n }, json: { status: { in: ['new'] }, due: { lt: new Date() } } }, orderBy: '-due', limit: 5 });
+const tickets = declared.connect().table<{ id: string }>('tickets', { filter: { key: { id: 1n }, json: { status: { in: ['new'] }, due: { lt: new Date() } } }, orderBy: '-due', limit: 5 });
 export const observed: Observable<{ json: { id: string } }[]> = observe(tickets);
 export const store: { subscribe(run: (rows: { json: { id: string } }[]) => void): () => void } = tickets;
 export const found: Promise<{ offset: number }> = tickets.until((rows) => rows.find((it) => it.json.id === '1'));

@@ -77,7 +77,7 @@ export class Reader {
    * @param {boolean} isRequired true for a function, as a store of Svelte has a value from the start
    * @returns {any}
    */
-  current(isRequired) {}
+  current(isRequired) {} // eslint-disable-line no-unused-vars
 
   /** @returns {import('./observers.js').Observer} */
   observerOf(listener) {

@@ -58,7 +58,12 @@ export async function openPolling(url, signal) {
   return secret && { secret, credentials };
 }
 
-/** Says goodbye. If that fails, the node closes the connection after a timeout. @param {Opened} opened */
+/**
+ * Says goodbye. If that fails, the node closes the connection after a timeout.
+ *
+ * @param {string} url
+ * @param {Opened} opened
+ */
 export function closePolling(url, { secret, credentials }, op = 'close') {
   return post(url, { op }, { body: secret, credentials, keepalive: true, signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }).catch(() => {});
 }
