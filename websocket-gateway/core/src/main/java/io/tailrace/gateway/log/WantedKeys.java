@@ -4,6 +4,7 @@ package io.tailrace.gateway.log;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.wire.BacklogDecoder;
 import io.tailrace.gateway.wire.KeyIndex;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,6 +15,9 @@ public sealed interface WantedKeys permits WantedKeys.Listed, Backlog.Group, Fol
 
     /** Asks for the stored batches. */
     WantedKeys ALL = new Listed(List.of());
+
+    /** Asks only for the empty key, because a request cannot ask for none. */
+    WantedKeys FEWEST = new Listed(List.of(new KeyIndex.Entry(ByteBuffer.allocate(0), true)));
 
     /** Returns the keys and prefixes to list in a request to another node. An empty list requests all records. */
     List<KeyIndex.Entry> entries();

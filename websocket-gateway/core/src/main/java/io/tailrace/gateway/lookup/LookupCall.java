@@ -175,7 +175,10 @@ public sealed interface LookupCall {
      */
     record FindStrays(Uuid topicId, int partitionCount, Map<Integer, Long> checkedUntil) implements LookupCall {}
 
-    /** @param isFound false also if a partition is unreadable, or its older records are still being checked */
+    /**
+     * @param isFound false also if the older records of a partition are still being checked
+     * @param checkedUntil omits the partitions that are unavailable
+     */
     record Strays(boolean isFound, Map<Integer, Long> checkedUntil) implements LookupCall {}
 
     /** Tells a replica about the sender's indexes of its partitions. The response tells about the receiver's. */

@@ -40,9 +40,9 @@ public final class KeyPlacement {
     private static final int MAX_KEYS = 256;
 
     /** Together they outlast a change of leader. */
-    private static final int ATTEMPTS = 12;
+    static final int ATTEMPTS = 12;
 
-    private static final long RETRY_MS = 250;
+    static final long RETRY_MS = 250;
 
     /** Fails a placement if a copy of a deleted key may remain. None of the placed records has been written then. */
     public static final class CopyRemainsException extends RuntimeException {

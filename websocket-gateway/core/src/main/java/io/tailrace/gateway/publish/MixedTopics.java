@@ -15,6 +15,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,6 +92,11 @@ public final class MixedTopics {
         private final long[] checkedUntil;
         private final List<Promise<Boolean>> waiting = new ArrayList<>();
         private long answeredMs = SteadyClock.nowMs() - SILENCE_MS;
+
+        /** The first survey waits a little for all partitions, because pages resend their records just when leaders change. */
+        private int retriesLeft = KeyPlacement.ATTEMPTS;
+
+        private final BitSet seen = new BitSet();
         private boolean isRunning;
         private boolean isMixed;
 
@@ -128,12 +134,25 @@ public final class MixedTopics {
                     .onFailure(
                             failure -> LOG.debug("not all leaders of {} have checked its keys", topic.name(), failure))
                     .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                    .onComplete(done -> end(responses.stream().allMatch(Future::isComplete)));
+                    .onComplete(done -> {
+                boolean isInTime = responses.stream().allMatch(Future::isComplete);
+                if (isInTime && takeRetry()) {
+                    vertx.setTimer(KeyPlacement.RETRY_MS, due -> run(metadata.image().topic(topic.id()).orElse(topic)));
+                } else {
+                    end(isInTime);
+                }
+            });
+        }
+
+        private synchronized boolean takeRetry() {
+            boolean retries = !isMixed && seen.cardinality() < checkedUntil.length && retriesLeft > 0;
+            retriesLeft -= retries ? 1 : 0;
+            return retries;
         }
 
         private synchronized Map<Integer, Map<Integer, Long>> byLeader(TopicImage topic) {
             Map<Integer, Map<Integer, Long>> offsets = new HashMap<>();
-            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+            for (int partition = 0; partition < Math.min(checkedUntil.length, topic.partitions().size()); partition++) {
                 offsets.computeIfAbsent(topic.partitions().get(partition).leader(), first -> new HashMap<>())
                         .put(partition, checkedUntil[partition]);
             }
@@ -142,6 +161,7 @@ public final class MixedTopics {
 
         private synchronized Strays take(Strays response) {
             isMixed |= response.isFound();
+            response.checkedUntil().keySet().forEach(seen::set);
             response.checkedUntil().forEach((partition, offset) -> checkedUntil[partition] = offset);
             return response;
         }

@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.gateway.log.KeyedExcerpt;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.log.WantedKeys;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
 import io.tailrace.gateway.lookup.LookupCall.Latest;
 import io.tailrace.gateway.lookup.LookupCall.Select;
@@ -75,6 +76,7 @@ final class PartitionFollower {
 
     private long auditedMs = SteadyClock.nowMs();
     private boolean hasBegun;
+    private boolean hasRead;
     private boolean mustRead = true;
     private boolean isReading;
     private boolean isBusy;
@@ -274,13 +276,16 @@ final class PartitionFollower {
 
     private Future<Void> read() {
         isReading = true;
-        selected = feed.keys();
+        // The first read only finds the leader epoch. The loaders bring its records, without the rest of their batches.
+        boolean isFirst = !hasRead && selected.equals(TableFeed.Keys.NONE);
+        selected = isFirst ? selected : feed.keys();
+        WantedKeys keys = isFirst ? WantedKeys.FEWEST : feed.listedKeys();
         Position at = rows.position();
         Read read = LogReads.read(partition, at, new ReadGate(1), 0, CATCH_UP_BYTES);
         record Copied(Read.Result result, KeyedExcerpt read) {}
         return host.whileOpen(
                         () -> lane.logs()
-                                .readKeys(partition, read, feed.listedKeys())
+                                .readKeys(partition, read, keys)
                                 .map(found -> new Copied(
                                         found.result(),
                                         found.excerpt(
@@ -300,6 +305,7 @@ final class PartitionFollower {
             return;
         }
         (result.diverging() == null ? result.error() : Errors.OFFSET_OUT_OF_RANGE).maybeThrow();
+        hasRead = true;
         long end = read.logEnd().offset();
         apply(read);
         if (read.excerpt().sizeBytes() == 0 && from < end) { // compaction has removed the rest
