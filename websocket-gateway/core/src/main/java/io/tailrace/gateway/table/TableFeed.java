@@ -14,8 +14,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongPredicate;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects a table to the tails of its topic. It tells them the table's keys, and <i>checks</i> the offsets of the
@@ -47,6 +49,7 @@ final class TableFeed {
     /** The number of the range that has all records, or 0. */
     private long rangeOfAll;
 
+    private volatile @Nullable String splitTopic;
     private boolean isScheduled;
     private boolean isClosed;
 
@@ -96,9 +99,15 @@ final class TableFeed {
         return rangeOfAll != 0;
     }
 
+    /** Returns the topic's name if it is compacted, and the table has a key in several partitions. Any thread may call it. */
+    Optional<String> splitTopic() {
+        return Optional.ofNullable(splitTopic);
+    }
+
     /** Call it after the ticks of the followers. */
     void tick() {
         check();
+        splitTopic = host.table().hasSplitKeys() && lane.isCompacted(host.topic()) ? host.topic().name() : null;
         Map<Long, ?> whole = host.table().ranges().of(KeyRanges.Kind.KEY);
         Map<Long, ?> prefixes = host.table().ranges().of(KeyRanges.Kind.PREFIX);
         if (followed.size() + (wantsAll() ? 1 : 0) > whole.size() + prefixes.size()) {

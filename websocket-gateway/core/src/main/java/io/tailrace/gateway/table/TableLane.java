@@ -122,6 +122,10 @@ final class TableLane {
         return deps.logs();
     }
 
+    boolean isCompacted(TopicImage topic) {
+        return deps.configs().apply(topic).compaction().compacts();
+    }
+
     TailReaders tails() {
         return deps.tails();
     }

@@ -39,6 +39,8 @@ public final class Tables {
     /** The readers of a topic's keys spread over a further lane for each this many. */
     private static final int READERS_PER_LANE = 4096;
 
+    private static final int MAX_NAMED_TOPICS = 20;
+
     /** The services that tables need from their node. */
     public record Dependencies(
             LogShards logs,
@@ -76,6 +78,21 @@ public final class Tables {
     /** Returns how far the slowest table that has readers is behind its topic. */
     public long lagMs() {
         return watch.lagMs();
+    }
+
+    /** Returns a message for the status while a table of a compacted topic has a key in several partitions. */
+    public List<String> problems() {
+        List<String> topics = lanes.stream()
+                .flatMap(lane -> lane.hosts().stream())
+                .flatMap(host -> host.feed().splitTopic().stream())
+                .distinct()
+                .sorted()
+                .toList();
+        int named = Math.min(topics.size(), MAX_NAMED_TOPICS);
+        return topics.isEmpty()
+                ? List.of()
+                : List.of("these compacted topics have keys in more than one partition: " + String.join(", ", topics.subList(0, named))
+                        + (named < topics.size() ? " and " + (topics.size() - named) + " more" : ""));
     }
 
     /** Stops all tables. Call it after the connections have closed. */

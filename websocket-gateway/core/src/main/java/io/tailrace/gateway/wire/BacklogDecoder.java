@@ -43,6 +43,7 @@ public final class BacklogDecoder {
     private final BatchScan scan;
     private final List<Sink> sinks = new ArrayList<>();
     private final KeyIndex<List<Sink>> byKey = new KeyIndex<>();
+    private final FilterIndex<Sink> byValue = new FilterIndex<>();
     private final List<Sink> others = new ArrayList<>();
     private final Map<Encoding, ChunkWriter> encoded = new EnumMap<>(Encoding.class);
 
@@ -128,8 +129,10 @@ public final class BacklogDecoder {
             return; // as in all partitions but one
         }
         List<KeyIndex.Entry> entries = KeyIndex.entries(sink.reader.view.filter());
-        if (entries.isEmpty()) {
+        if (sink.reader.view.filter().isAll()) {
             others.add(sink);
+        } else if (entries.isEmpty()) {
+            byValue.add(sink.reader.view, sink);
         }
         entries.forEach(
                 entry -> byKey.computeIfAbsent(entry, it -> new ArrayList<>(1)).add(sink));
@@ -146,7 +149,7 @@ public final class BacklogDecoder {
     }
 
     private Pass decode(List<Excerpt> excerpts) {
-        if (others.isEmpty()) {
+        if (others.isEmpty() && byValue.isEmpty()) {
             scan.restrictTo(byKey);
         }
         scan.run(excerpts, this::take);
@@ -173,6 +176,9 @@ public final class BacklogDecoder {
         encoded.clear();
         for (Sink sink : others) {
             offer(sink, record, size);
+        }
+        if (!byValue.isEmpty()) {
+            byValue.forEachCandidate(record, sink -> offer(sink, record, size));
         }
         @Nullable ByteBuffer key = byKey.isEmpty() ? null : record.key();
         if (key != null) {
