@@ -112,6 +112,7 @@ public final class Broker {
         core.health.watch(certificates::problems);
         this.gateway = new GatewayDeployment(vertx, config, core.memory, storage.space());
         core.health.watch(ProblemCode.TOKENS_REJECTED, gateway::problems);
+        core.health.watch(ProblemCode.KEYS_SPLIT, gateway::splitKeys);
         this.listenerDeps = ListenerDependencies.plain(
                         core.memory, new RequestBudget(config.network().queuedMaxBytes()), core.metrics.listeners())
                 .with(core.gatekeeper.quotas());

@@ -143,6 +143,12 @@ final class GatewayDeployment {
     /** The node's monitoring data. */
     record Telling(Traffic traffic, Scrape scrape, Supplier<Future<List<String>>> readiness, GatewayMeters gateway) {}
 
+    /** Returns a message about the topics in which tables have found a key in several partitions, or nothing. */
+    List<String> splitKeys() {
+        Followers running = followers.get();
+        return running == null ? List.of() : running.tables.problems();
+    }
+
     /** Returns why the node rejects all tokens, or nothing. */
     List<String> problems() {
         Followers running = followers.get();

@@ -113,6 +113,10 @@ public enum ProblemCode {
             WARNING,
             "None yet; the loss of one rack would stop writes.",
             "Run nodes in three racks, with an odd number of voters."),
+    KEYS_SPLIT(
+            WARNING,
+            "Tables choose among the copies by timestamp, and a row that a Kafka producer deletes can return.",
+            "Give all producers one partitioner; librdkafka needs partitioner=murmur2_random."),
     HEALTH_UNKNOWN(WARNING, "None, but the node's own problems are missing here.", "Finish the upgrade.");
 
     private final String code = name().toLowerCase(Locale.ROOT).replace('_', '-');

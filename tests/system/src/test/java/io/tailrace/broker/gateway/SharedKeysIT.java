@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import static io.tailrace.support.Eventually.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +9,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,6 +92,24 @@ final class SharedKeysIT {
         }
         publish("session", "java", "null");
         assertThat(copies("java")).isEmpty();
+    }
+
+    @Test
+    void theStatusNamesATopicUntilItsCopiesAreDeleted() throws Exception {
+        broker.topic("answered", PARTITIONS, "cleanup.policy", "compact");
+        publish("http", "answered", "'requested'");
+        for (String key : KEYS) {
+            put("answered", crc32(key), key, "confirmed");
+        }
+        String status = "http://127.0.0.1:" + broker.httpPort() + "/v1/admin/status";
+        try (TableClient table = new TableClient(socket(""), "'topic':'answered'")) {
+            table.awaitState("live");
+            await().atMost(Duration.ofSeconds(50)).untilAsserted(() -> assertThat(Http.get(status).body()).contains("keys-split", "one partition: answered"));
+
+            publish("http", "answered", "null");
+            table.awaitRows(Map.of());
+            await().atMost(Duration.ofSeconds(50)).untilAsserted(() -> assertThat(Http.get(status).body()).doesNotContain("keys-split"));
+        }
     }
 
     @Test
