@@ -5,18 +5,18 @@ import io.tailrace.gateway.admin.AdminRoutes;
 import io.tailrace.gateway.httpapi.Assets;
 import io.tailrace.gateway.httpapi.Served;
 import io.tailrace.gateway.log.Later;
-import io.tailrace.gateway.log.LogReads;
-import io.tailrace.gateway.log.Publisher;
-import io.tailrace.gateway.log.Tails;
 import io.tailrace.gateway.log.Workers;
 import io.tailrace.gateway.lookup.LogSearch;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.publish.KeyPlacement;
+import io.tailrace.gateway.publish.Publisher;
+import io.tailrace.gateway.replay.Replays;
 import io.tailrace.gateway.server.Listener;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
 import io.tailrace.gateway.subscription.EventLoopServices;
 import io.tailrace.gateway.subscription.Growth;
+import io.tailrace.gateway.tail.Tails;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -67,8 +67,7 @@ public final class GatewayVerticle extends VerticleBase {
         workers = pool;
         Later later = Later.on(context);
         GatewayMemory memory = GatewayMemory.of(vertx);
-        LogReads reads =
-                new LogReads(deps.logs(), deps.keys(), deps.recentReads(), deps.metadata(), pool, later, memory);
+        Replays reads = new Replays(deps.logs(), deps.keys(), deps.recentReads(), deps.metadata(), pool, later, memory);
         EventLoopServices loop = new EventLoopServices(
                 vertx,
                 memory,

@@ -2,13 +2,13 @@
 package io.tailrace.microbenchmarks;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.chunk.SharedDecoder;
+import io.tailrace.gateway.filter.Interests;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.Encoding;
-import io.tailrace.gateway.wire.Interests;
-import io.tailrace.gateway.wire.SharedDecoder;
-import io.tailrace.gateway.wire.View;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.gateway.StreamCalls;
 import io.tailrace.broker.registry.NodeRegistry;
 import io.tailrace.gateway.durable.DurableStreams;
-import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.index.KeyLookups;
 import io.tailrace.log.LogConfig;
 import io.vertx.core.Vertx;
 import java.util.List;

@@ -117,6 +117,22 @@ final class DependencyRulesTest {
     private static final List<String> GATEWAY =
             List.of("http", "login", "frames", "loop", "websocket", "httpapi", "server");
 
+    /** The packages that move records between the logs and the pages, lowest first. */
+    private static final List<String> GATEWAY_RECORDS = List.of(
+            "batch",
+            "wire",
+            "filter",
+            "chunk",
+            "log",
+            "index",
+            "replay",
+            "tail",
+            "link",
+            "lookup",
+            "publish",
+            "table",
+            "subscription");
+
     /** Decides and computes. */
     private static final DescribedPredicate<JavaClass> PURE = resideInAnyPackage(
                     "io.tailrace.protocol..", "io.tailrace.log..", "io.tailrace.cluster..")
@@ -414,8 +430,13 @@ final class DependencyRulesTest {
 
     @Test
     void packagesOfTheGatewayUseOnlyThoseBelowThem() {
+        checkGatewayLayers(GATEWAY);
+        checkGatewayLayers(GATEWAY_RECORDS);
+    }
+
+    private static void checkGatewayLayers(List<String> names) {
         List<String> packages =
-                GATEWAY.stream().map(name -> "io.tailrace.gateway." + name).toList();
+                names.stream().map(name -> "io.tailrace.gateway." + name).toList();
         for (int i = 1; i < packages.size(); i++) {
             check(noClasses()
                     .that()

@@ -104,11 +104,14 @@ final class SharedKeysIT {
         String status = "http://127.0.0.1:" + broker.httpPort() + "/v1/admin/status";
         try (TableClient table = new TableClient(socket(""), "'topic':'answered'")) {
             table.awaitState("live");
-            await().atMost(Duration.ofSeconds(50)).untilAsserted(() -> assertThat(Http.get(status).body()).contains("keys-split", "one partition: answered"));
+            await().atMost(Duration.ofSeconds(50))
+                    .untilAsserted(() ->
+                            assertThat(Http.get(status).body()).contains("keys-split", "one partition: answered"));
 
             publish("http", "answered", "null");
             table.awaitRows(Map.of());
-            await().atMost(Duration.ofSeconds(50)).untilAsserted(() -> assertThat(Http.get(status).body()).doesNotContain("keys-split"));
+            await().atMost(Duration.ofSeconds(50))
+                    .untilAsserted(() -> assertThat(Http.get(status).body()).doesNotContain("keys-split"));
         }
     }
 

@@ -4,7 +4,7 @@ package io.tailrace.broker.registry;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.cluster.bus.LogReplay;
-import io.tailrace.gateway.wire.Committed;
+import io.tailrace.gateway.batch.Committed;
 import io.tailrace.log.append.DecompressionLimits;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.schemas.registry.RecordReplay;

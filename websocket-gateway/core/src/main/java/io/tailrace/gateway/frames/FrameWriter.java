@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.frames;
 
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.ServerFrame;
-import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 
 /** Sends the frames of one client in order, over a WebSocket or by long polling. */

@@ -2,7 +2,7 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.LogEnd;
-import io.tailrace.gateway.wire.Excerpt;
+import io.tailrace.gateway.batch.Excerpt;
 
 /**
  * A {@link KeyedResult} on the heap, which any number of threads may scan.

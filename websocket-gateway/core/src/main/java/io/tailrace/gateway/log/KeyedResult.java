@@ -2,8 +2,8 @@
 package io.tailrace.gateway.log;
 
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.gateway.batch.Excerpt;
 import io.tailrace.gateway.session.Position;
-import io.tailrace.gateway.wire.Excerpt;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -16,7 +16,7 @@ import java.util.Objects;
  */
 public record KeyedResult(Read.Result result, long keysVersion, boolean isGapless) {
 
-    static final long ALL_KEYS = Long.MAX_VALUE;
+    public static final long ALL_KEYS = Long.MAX_VALUE;
 
     public static KeyedResult whole(Read.Result result) {
         return new KeyedResult(result, ALL_KEYS, false);
@@ -36,7 +36,7 @@ public record KeyedResult(Read.Result result, long keysVersion, boolean isGaples
         return new KeyedExcerpt(excerpt, keysVersion, history, result.end());
     }
 
-    boolean isWhole() {
+    public boolean isWhole() {
         return keysVersion == ALL_KEYS;
     }
 }

@@ -5,8 +5,8 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.batch.Excerpt;
 import io.tailrace.gateway.session.Position;
-import io.tailrace.gateway.wire.Excerpt;
 import io.tailrace.log.LogConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
  * Keeps the node's latest reads for subscribers of keys. After a mass reconnect, thousands of them look for a few
  * records each in the same part of a partition, but one after the other, so they cannot share a running read.
  *
- * <p>An excerpt saves copying the log, and proves nothing about it: {@link LogReads} has the log confirm it before each
+ * <p>An excerpt saves copying the log, and proves nothing about it: {@code Replays} has the log confirm it before each
  * use. It has the stored bytes, to which each subscriber's own filter is applied. Thread-safe.
  */
 public final class RecentReads {
 
     /** How long an excerpt stays, counted from its read. A longer storm reads its backlog once in each such period. */
-    static final long MAX_AGE_MS = 2_000;
+    public static final long MAX_AGE_MS = 2_000;
 
     /** A smaller read is repeated instead, so that a growing log does not leave thousands of tiny excerpts. */
-    static final int MIN_BYTES = 16 * 1024;
+    public static final int MIN_BYTES = 16 * 1024;
 
     /**
      * A subscriber that gets an outdated value from an excerpt must still find the key's tombstone in the log. So no
@@ -56,7 +56,7 @@ public final class RecentReads {
     }
 
     /** Returns the excerpt that holds this position, the one that holds the end of that, and so on. */
-    synchronized List<Excerpt> from(PartitionKey partition, Position position) {
+    public synchronized List<Excerpt> from(PartitionKey partition, Position position) {
         List<Excerpt> found = new ArrayList<>();
         for (Excerpt next = find(partition, position); next != null; next = find(partition, next.end())) {
             found.add(next);
@@ -65,7 +65,7 @@ public final class RecentReads {
     }
 
     /** Returns true if a read at the end of some excerpts shows that the log still has them, from a position on. */
-    static boolean confirms(Read.Result result, Position from, Position end) {
+    public static boolean confirms(Read.Result result, Position from, Position end) {
         return result.error() == Errors.NONE
                 && result.diverging() == null
                 && result.logStartOffset() <= from.offset()
@@ -83,7 +83,7 @@ public final class RecentReads {
      *
      * @param later the caller's event loop, which removes the excerpt again
      */
-    void offer(TopicImage topic, PartitionKey partition, Excerpt excerpt, Later later) {
+    public void offer(TopicImage topic, PartitionKey partition, Excerpt excerpt, Later later) {
         // Without a leader epoch, the log could not tell whether it still has these records.
         if (excerpt.sizeBytes() >= MIN_BYTES
                 && excerpt.end().leaderEpoch() != Position.NO_EPOCH
@@ -93,12 +93,12 @@ public final class RecentReads {
         }
     }
 
-    MemoryAccount memory() {
+    public MemoryAccount memory() {
         return memory;
     }
 
     /** Returns true if a read of this topic may be used for {@link #MAX_AGE_MS}. */
-    boolean mayKeep(TopicImage topic) {
+    public boolean mayKeep(TopicImage topic) {
         LogConfig.CompactionConfig compaction = configs.apply(topic).compaction();
         return !compaction.compacts() || compaction.deleteRetentionMs() >= MIN_TOMBSTONE_MS;
     }

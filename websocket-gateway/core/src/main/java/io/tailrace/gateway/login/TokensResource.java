@@ -7,7 +7,7 @@ import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.Body;
-import io.tailrace.gateway.log.Revocations;
+import io.tailrace.gateway.revocation.Revocations;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.vertx.core.http.HttpMethod;

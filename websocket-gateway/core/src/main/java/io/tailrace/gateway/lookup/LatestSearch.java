@@ -3,7 +3,7 @@ package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.memory.MemoryAccount;
-import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.index.KeyLookups;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;

@@ -3,12 +3,12 @@ package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.gateway.log.KeyIndexes;
-import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.batch.SelectedRecords;
+import io.tailrace.gateway.index.KeyIndexes;
+import io.tailrace.gateway.index.KeyLookups;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.Range;
-import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.log.keys.KeyHits;
 import io.tailrace.log.keys.KeyQuery;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.memory.MemoryAccount;
-import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.index.KeyIndexes;
 import io.tailrace.gateway.lookup.LookupCall.Failed;
 import io.tailrace.gateway.lookup.LookupCall.Find;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;

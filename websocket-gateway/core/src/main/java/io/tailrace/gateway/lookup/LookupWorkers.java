@@ -3,7 +3,8 @@ package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.batch.SelectedRecords;
+import io.tailrace.gateway.index.KeyLookups;
 import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
 import io.tailrace.gateway.lookup.LookupCall.FindStrays;
@@ -11,7 +12,6 @@ import io.tailrace.gateway.lookup.LookupCall.Latest;
 import io.tailrace.gateway.lookup.LookupCall.Select;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
 import io.tailrace.gateway.lookup.LookupCall.Strays;
-import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -109,9 +109,13 @@ final class StraySearch {
                         .toList())
                 .compose(ends -> Future.all(IntStream.range(0, ends.size())
                         .filter(i -> ends.get(i).error() == Errors.NONE)
-                        .mapToObj(i -> check(cursors.get(i), ends.get(i).offset()).map(cursors.get(i)))
+                        .mapToObj(
+                                i -> check(cursors.get(i), ends.get(i).offset()).map(cursors.get(i)))
                         .toList()))
-                .map(checked -> new Strays(search.isFound, checked.<Cursor>list().stream().collect(Collectors.toMap(it -> it.partition.partition(), it -> it.checkedUntil))));
+                .map(checked -> new Strays(
+                        search.isFound,
+                        checked.<Cursor>list().stream()
+                                .collect(Collectors.toMap(it -> it.partition.partition(), it -> it.checkedUntil))));
     }
 
     private Search searchOf(FindStrays call) {

@@ -3,6 +3,7 @@ package io.tailrace.gateway.loop;
 
 import io.tailrace.cluster.bus.StoppedException;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.SearchScan;
 import io.tailrace.gateway.session.Chunk;
@@ -13,7 +14,6 @@ import io.tailrace.gateway.subscription.SubscriptionHost;
 import io.tailrace.gateway.subscription.SubscriptionHost.Past;
 import io.tailrace.gateway.wire.Older;
 import io.tailrace.gateway.wire.Range;
-import io.tailrace.gateway.wire.View;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.tailrace.gateway.publish;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.batch.SelectedRecords;
 import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
@@ -12,7 +13,6 @@ import io.tailrace.gateway.lookup.PackedOffsets;
 import io.tailrace.gateway.lookup.ValueFilter;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.wire.Range;
-import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.log.keys.KeyHits;
 import io.tailrace.log.keys.KeyQuery;
 import io.vertx.core.Future;

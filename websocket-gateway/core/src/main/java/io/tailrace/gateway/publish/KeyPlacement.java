@@ -3,7 +3,6 @@ package io.tailrace.gateway.publish;
 
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogShards;
-import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.publish.KeyCopies.Copy;
 import io.tailrace.gateway.session.ErrorCode;

@@ -135,13 +135,16 @@ public final class MixedTopics {
                             failure -> LOG.debug("not all leaders of {} have checked its keys", topic.name(), failure))
                     .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                     .onComplete(done -> {
-                boolean isInTime = responses.stream().allMatch(Future::isComplete);
-                if (isInTime && takeRetry()) {
-                    vertx.setTimer(KeyPlacement.RETRY_MS, due -> run(metadata.image().topic(topic.id()).orElse(topic)));
-                } else {
-                    end(isInTime);
-                }
-            });
+                        boolean isInTime = responses.stream().allMatch(Future::isComplete);
+                        if (isInTime && takeRetry()) {
+                            vertx.setTimer(
+                                    KeyPlacement.RETRY_MS,
+                                    due -> run(
+                                            metadata.image().topic(topic.id()).orElse(topic)));
+                        } else {
+                            end(isInTime);
+                        }
+                    });
         }
 
         private synchronized boolean takeRetry() {
@@ -152,7 +155,9 @@ public final class MixedTopics {
 
         private synchronized Map<Integer, Map<Integer, Long>> byLeader(TopicImage topic) {
             Map<Integer, Map<Integer, Long>> offsets = new HashMap<>();
-            for (int partition = 0; partition < Math.min(checkedUntil.length, topic.partitions().size()); partition++) {
+            for (int partition = 0;
+                    partition < Math.min(checkedUntil.length, topic.partitions().size());
+                    partition++) {
                 offsets.computeIfAbsent(topic.partitions().get(partition).leader(), first -> new HashMap<>())
                         .put(partition, checkedUntil[partition]);
             }

@@ -3,17 +3,17 @@ package io.tailrace.gateway.search;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
+import io.tailrace.gateway.batch.BatchScan;
+import io.tailrace.gateway.batch.SelectedRecords;
+import io.tailrace.gateway.chunk.ChunkWriter;
 import io.tailrace.gateway.decoding.Decoded;
 import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Position;
-import io.tailrace.gateway.wire.BatchScan;
-import io.tailrace.gateway.wire.ChunkWriter;
 import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.Range;
-import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.gateway.wire.Utf8;
-import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -169,7 +169,7 @@ public final class SearchScan {
                 foundBytes +=
                         json == null ? Encoding.objectBytes(record, view.decoded(record), preview) : json.length();
                 matches.add(new Match(
-                        part.partition().partition(), record.offset(), lastMs, ChunkWriter.payload(record), json));
+                        part.partition().partition(), record.offset(), lastMs, Encoding.payload(record), json));
             }
             return true;
         }
@@ -179,7 +179,7 @@ public final class SearchScan {
                 return Encoding.object(part.partition().partition(), record, view.decoded(record), preview);
             }
             ChunkWriter writer = new ChunkWriter(part.partition(), view, Position.at(record.offset()));
-            writer.add(record, ChunkWriter.payload(record));
+            writer.add(record, Encoding.payload(record));
             return writer.take(Position.at(record.offset() + 1)).body();
         }
     }

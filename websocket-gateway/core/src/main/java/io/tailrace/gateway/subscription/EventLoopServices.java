@@ -2,20 +2,20 @@
 package io.tailrace.gateway.subscription;
 
 import io.tailrace.gateway.kafka.KafkaApis;
-import io.tailrace.gateway.log.LogReads;
-import io.tailrace.gateway.log.Publisher;
-import io.tailrace.gateway.log.Tails;
 import io.tailrace.gateway.lookup.LogSearch;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.publish.KeyPlacement;
+import io.tailrace.gateway.publish.Publisher;
+import io.tailrace.gateway.replay.Replays;
 import io.tailrace.gateway.table.Tables;
+import io.tailrace.gateway.tail.Tails;
 import io.vertx.core.Vertx;
 
 /** The services that the subscriptions and publishers of one event loop share. */
 public record EventLoopServices(
         Vertx vertx,
         GatewayMemory memory,
-        LogReads reads,
+        Replays reads,
         LogSearch search,
         Tails tails,
         Tables tables,

@@ -3,11 +3,10 @@ package io.tailrace.gateway.subscription;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.log.LogReads;
-import io.tailrace.gateway.log.Membership;
-import io.tailrace.gateway.log.TailMember;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.memory.HeldRecords;
+import io.tailrace.gateway.replay.Replays;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
@@ -20,8 +19,9 @@ import io.tailrace.gateway.session.StartPoint;
 import io.tailrace.gateway.session.SubscriptionEffect;
 import io.tailrace.gateway.session.SubscriptionEvent;
 import io.tailrace.gateway.session.SubscriptionMachine;
+import io.tailrace.gateway.tail.Membership;
+import io.tailrace.gateway.tail.TailMember;
 import io.tailrace.gateway.wire.Older;
-import io.tailrace.gateway.wire.View;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayDeque;
@@ -51,7 +51,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
     private final EventLoopServices loop;
     private final TopicImage topic;
     private View view;
-    private LogReads.Form form;
+    private Replays.Form form;
     private final Outlet outlet;
     private final GatewayMemory.Reservation memory;
     private final SubscriptionMachine<Buffer> machine;
@@ -107,7 +107,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
         this.topic = topic;
         this.view = view;
         this.outlet = outlet;
-        this.form = new LogReads.Form(view, pace.latestPerKey());
+        this.form = new Replays.Form(view, pace.latestPerKey());
         this.subscribedPartitions = topic.partitions().size();
         this.machine = new SubscriptionMachine<>(credit, pace);
     }
@@ -307,7 +307,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
         registerKeys();
         chargedPartitions = 0;
         charge();
-        form = new LogReads.Form(view, form.latestPerKey());
+        form = new Replays.Form(view, form.latestPerKey());
         served.forEach(this::onTailMissed);
     }
 
@@ -443,7 +443,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
             }
             case SubscriptionEffect.TellAdded<Buffer> it -> outlet.added(it.partition(), it.position());
             case SubscriptionEffect.ReadAt<Buffer> it -> {
-                LogReads.Form asked = form;
+                Replays.Form asked = form;
                 // A read with a filter that has been widened since would skip records, so it is repeated.
                 loop.reads()
                         .read(key(it.partition()), it.position(), it.grant(), asked, () -> !isFull())

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.subscription;
 
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
@@ -10,7 +11,6 @@ import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.table.TablePage;
 import io.tailrace.gateway.table.TableReader;
-import io.tailrace.gateway.wire.View;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;

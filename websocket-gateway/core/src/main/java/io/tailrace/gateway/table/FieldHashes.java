@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.value.Field;
-import io.tailrace.gateway.wire.View;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -4,7 +4,7 @@ package io.tailrace.gateway.table;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.tailrace.gateway.decoding.Decoded;
-import io.tailrace.gateway.wire.View;
+import io.tailrace.gateway.filter.View;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

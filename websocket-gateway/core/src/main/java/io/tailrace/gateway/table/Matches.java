@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.batch.KeyIndex;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.TableQuery;
-import io.tailrace.gateway.wire.KeyIndex;
-import io.tailrace.gateway.wire.View;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -2,10 +2,10 @@
 package io.tailrace.gateway.table;
 
 import io.tailrace.cluster.bus.LogEnd;
+import io.tailrace.gateway.batch.SelectedRecords;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
 import io.tailrace.gateway.session.Position;
-import io.tailrace.gateway.wire.SelectedRecords;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;

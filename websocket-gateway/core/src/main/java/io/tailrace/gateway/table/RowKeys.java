@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.batch.KeyIndex;
 import io.tailrace.gateway.session.KeyScope;
-import io.tailrace.gateway.wire.KeyIndex;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

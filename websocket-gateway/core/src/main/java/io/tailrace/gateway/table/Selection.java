@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.chunk.RowsWriter;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.TableQuery;
-import io.tailrace.gateway.wire.RowsWriter;
-import io.tailrace.gateway.wire.View;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.LinkedHashSet;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.batch.KeyIndex;
+import io.tailrace.gateway.filter.FilterIndex;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.lookup.ValueFilter;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.TableQuery;
-import io.tailrace.gateway.wire.FilterIndex;
-import io.tailrace.gateway.wire.KeyIndex;
-import io.tailrace.gateway.wire.View;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.Collection;

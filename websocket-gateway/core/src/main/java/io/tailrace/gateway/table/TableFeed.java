@@ -2,10 +2,10 @@
 package io.tailrace.gateway.table;
 
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.batch.KeyIndex;
 import io.tailrace.gateway.log.LogReads;
-import io.tailrace.gateway.log.TopicTap;
 import io.tailrace.gateway.log.WantedKeys;
-import io.tailrace.gateway.wire.KeyIndex;
+import io.tailrace.gateway.tail.TopicTap;
 import io.tailrace.gateway.wire.Range;
 import io.tailrace.protocol.time.SteadyClock;
 import java.nio.ByteBuffer;
@@ -107,7 +107,9 @@ final class TableFeed {
     /** Call it after the ticks of the followers. */
     void tick() {
         check();
-        splitTopic = host.table().hasSplitKeys() && lane.isCompacted(host.topic()) ? host.topic().name() : null;
+        splitTopic = host.table().hasSplitKeys() && lane.isCompacted(host.topic())
+                ? host.topic().name()
+                : null;
         Map<Long, ?> whole = host.table().ranges().of(KeyRanges.Kind.KEY);
         Map<Long, ?> prefixes = host.table().ranges().of(KeyRanges.Kind.PREFIX);
         if (followed.size() + (wantsAll() ? 1 : 0) > whole.size() + prefixes.size()) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
-import io.tailrace.gateway.wire.RowsWriter;
+import io.tailrace.gateway.chunk.RowsWriter;
 import io.vertx.core.buffer.Buffer;
 
 /** The content of one {@code rows} frame. It is immutable, and clients at the same point of a table share it. */

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.gateway.chunk.RowsWriter;
 import io.tailrace.gateway.decoding.RegistryLag;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.TableQuery;
-import io.tailrace.gateway.wire.RowsWriter;
-import io.tailrace.gateway.wire.View;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.List;

@@ -3,13 +3,13 @@ package io.tailrace.gateway.table;
 
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.log.LogShards;
-import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.TableQuery;
-import io.tailrace.gateway.wire.View;
+import io.tailrace.gateway.tail.TailReaders;
 import io.tailrace.log.LogConfig;
 import io.vertx.core.Vertx;
 import java.util.Comparator;
@@ -91,7 +91,8 @@ public final class Tables {
         int named = Math.min(topics.size(), MAX_NAMED_TOPICS);
         return topics.isEmpty()
                 ? List.of()
-                : List.of("these compacted topics have keys in more than one partition: " + String.join(", ", topics.subList(0, named))
+                : List.of("these compacted topics have keys in more than one partition: "
+                        + String.join(", ", topics.subList(0, named))
                         + (named < topics.size() ? " and " + (topics.size() - named) + " more" : ""));
     }
 

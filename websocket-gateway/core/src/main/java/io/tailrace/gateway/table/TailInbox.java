@@ -3,7 +3,7 @@ package io.tailrace.gateway.table;
 
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.gateway.log.KeyedExcerpt;
-import io.tailrace.gateway.log.TopicTap;
+import io.tailrace.gateway.tail.TopicTap;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;

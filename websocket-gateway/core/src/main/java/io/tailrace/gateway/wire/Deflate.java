@@ -50,7 +50,7 @@ public final class Deflate {
     /**
      * Compresses bytes into DEFLATE blocks that can be sent as a whole WebSocket message, or as the last part of one.
      */
-    static Buffer packed(Buffer body) {
+    public static Buffer packed(Buffer body) {
         byte[] bytes = body.getBytes();
         if (bytes.length >= MIN_BYTES) {
             return deflated(bytes);

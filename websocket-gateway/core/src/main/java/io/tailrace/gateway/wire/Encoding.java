@@ -24,24 +24,24 @@ public enum Encoding {
     /** The part of a JSON data frame that all subscribers share. */
     JSON_FRAME {
         @Override
-        void begin(FrameBytes out, int partition) {
+        public void begin(FrameBytes out, int partition) {
             out.raw("\"partition\":").number(partition).raw(",\"records\":[");
         }
 
         @Override
-        void separate(FrameBytes out) {
+        public void separate(FrameBytes out) {
             out.raw(",");
         }
 
         @Override
-        void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
+        public void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
             out.raw("{");
             fields(out, record, decoded, Integer.MAX_VALUE);
             out.raw("}");
         }
 
         @Override
-        Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes) {
+        public Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes) {
             ResumeToken token = new ResumeToken(topicId, List.of(new ResumeToken.Mark(partition, next, timestampMs)));
             return out.raw("],\"next\":")
                     .number(next.offset())
@@ -57,17 +57,17 @@ public enum Encoding {
     /** The shared part of a binary data frame; see {@link BinaryFrames}. */
     BINARY_FRAME {
         @Override
-        void begin(FrameBytes out, int partition) {
+        public void begin(FrameBytes out, int partition) {
             out.varint(partition);
         }
 
         @Override
-        void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
+        public void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
             BinaryRecord.write(out, record, decoded);
         }
 
         @Override
-        Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes) {
+        public Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes) {
             ResumeToken token = new ResumeToken(topicId, List.of(new ResumeToken.Mark(partition, next, timestampMs)));
             return out.octet(0)
                     .varint(next.offset())
@@ -80,43 +80,44 @@ public enum Encoding {
     /** Server-sent events, one for each record. */
     EVENTS {
         @Override
-        void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
+        public void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
             out.raw("data: ");
             whole(out, partition, record, decoded);
             out.raw("\n\n");
         }
 
         @Override
-        Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes) {
+        public Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes) {
             return out.take();
         }
     },
 
-    /** Whole batches as they are stored, without decoding; {@link StoredBatches} writes them. */
+    /** Whole batches as they are stored, without decoding; {@code StoredBatches} writes them. */
     STORED {
         @Override
-        void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
+        public void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
             throw new IllegalStateException("a batch is sent as it is stored");
         }
 
         @Override
-        Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes) {
+        public Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes) {
             throw new IllegalStateException("a batch is sent as it is stored");
         }
     };
 
     /** Writes what precedes the first record of a chunk. */
-    void begin(FrameBytes out, int partition) {}
+    public void begin(FrameBytes out, int partition) {}
 
     /** Writes the separator between two records of a chunk. */
-    void separate(FrameBytes out) {}
+    public void separate(FrameBytes out) {}
 
     /**
      * Writes one record. Its bytes do not depend on its position in the chunk, so they can be copied to other chunks.
      */
-    abstract void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded);
+    public abstract void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded);
 
-    abstract Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes);
+    public abstract Buffer end(
+            FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes);
 
     /**
      * Encodes a single record as JSON.
@@ -166,7 +167,7 @@ public enum Encoding {
         return header.value() == null ? 0 : header.value().length;
     }
 
-    static void whole(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
+    public static void whole(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
         out.raw("{\"partition\":").number(partition).raw(",");
         fields(out, record, decoded, Integer.MAX_VALUE);
         out.raw("}");
@@ -192,5 +193,14 @@ public enum Encoding {
         if (decoded != null) {
             DecodedField.append(out, decoded, preview);
         }
+    }
+
+    /** Returns the total size of a record's key, value, header names and header values. */
+    public static long payload(Record record) {
+        long size = (long) Math.max(0, record.keySize()) + Math.max(0, record.valueSize());
+        for (Header header : record.headers()) {
+            size += header.key().length() + (header.value() == null ? 0 : header.value().length);
+        }
+        return size;
     }
 }

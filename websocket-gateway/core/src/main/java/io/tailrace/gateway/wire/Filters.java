@@ -137,7 +137,7 @@ public final class Filters {
     }
 
     /** Parses a filter from the JSON text of a query parameter. */
-    static Filter parse(@Nullable String text) {
+    public static Filter parse(@Nullable String text) {
         return text == null || text.isEmpty()
                 ? Filter.ALL
                 : of(JsonFields.parse(text).object());

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A growing byte array into which one frame is written, either as JSON or in the binary format of {@link BinaryFrames}.
  * It writes UTF-8 directly, without creating a String for each value.
  */
-final class FrameBytes {
+public final class FrameBytes {
 
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
@@ -26,13 +26,13 @@ final class FrameBytes {
      *
      * @param sizeBytes the initial capacity, which should be the estimated size of the frame
      */
-    FrameBytes(int sizeBytes) {
+    public FrameBytes(int sizeBytes) {
         this.bytes = new byte[sizeBytes];
     }
 
     /** Writes ASCII text without quoting or escaping it. */
     @SuppressWarnings("deprecation") // this getBytes takes the low byte of each character, which is correct for ASCII
-    FrameBytes raw(String ascii) {
+    public FrameBytes raw(String ascii) {
         int length = ascii.length();
         room(length);
         ascii.getBytes(0, length, bytes, size);
@@ -40,7 +40,7 @@ final class FrameBytes {
         return this;
     }
 
-    FrameBytes raw(byte[] encoded) {
+    public FrameBytes raw(byte[] encoded) {
         room(encoded.length);
         System.arraycopy(encoded, 0, bytes, size, encoded.length);
         size += encoded.length;
@@ -54,7 +54,7 @@ final class FrameBytes {
     }
 
     /** Writes an unsigned varint. A negative value is written as 64 bits. */
-    FrameBytes varint(long value) {
+    public FrameBytes varint(long value) {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
             octet((int) (rest & 0x7F | 0x80));
@@ -88,7 +88,7 @@ final class FrameBytes {
     }
 
     /** Writes a string: its length in bytes as a varint, followed by its UTF-8 bytes. */
-    FrameBytes blobText(byte[] utf8) {
+    public FrameBytes blobText(byte[] utf8) {
         return varint(utf8.length).raw(utf8);
     }
 
@@ -103,7 +103,7 @@ final class FrameBytes {
     }
 
     /** Writes bytes as a string if they are UTF-8, as {@code {"base64": "…"}} if not, as null if there are none. */
-    FrameBytes value(@Nullable ByteBuffer value) {
+    public FrameBytes value(@Nullable ByteBuffer value) {
         if (value == null) {
             return raw("null");
         }
@@ -165,7 +165,7 @@ final class FrameBytes {
     }
 
     /** Appends the bytes of another frame from {@code start} on. */
-    FrameBytes append(FrameBytes other, int start) {
+    public FrameBytes append(FrameBytes other, int start) {
         int length = other.size - start;
         room(length);
         System.arraycopy(other.bytes, start, bytes, size, length);
@@ -173,7 +173,7 @@ final class FrameBytes {
         return this;
     }
 
-    int size() {
+    public int size() {
         return size;
     }
 
@@ -182,7 +182,7 @@ final class FrameBytes {
     }
 
     /** Returns the written bytes as a buffer, without copying them. Nothing may be written afterwards. */
-    Buffer take() {
+    public Buffer take() {
         return BufferInternal.buffer(Unpooled.wrappedBuffer(bytes, 0, size));
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import io.tailrace.gateway.batch.FramedRecord;
 import io.tailrace.gateway.decoding.Decoded;
 import io.tailrace.gateway.decoding.TopicSchemas;
 import java.nio.charset.StandardCharsets;
@@ -63,7 +64,7 @@ public record SharedRecords(int partition, String json, int count, long bytes, L
                         Encoding.JSON_FRAME.record(out, partition, record, decoded);
                         out.raw("}");
                         found.add(record.offset());
-                        bytes += ChunkWriter.payload(record);
+                        bytes += Encoding.payload(record);
                     }
                 }
             }

@@ -22,7 +22,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** A log of one partition, a batch for each record, that keeps reads waiting as a shard does. One thread. */
-final class MemoryLog implements LogShards {
+public final class MemoryLog implements LogShards {
 
     private static final int MOST_BATCHES = 7;
 
@@ -35,31 +35,31 @@ final class MemoryLog implements LogShards {
     private record Parked(Read read, Promise<Read.Reply> answer) {}
 
     /** @param reply delivers a response to the caller, later */
-    MemoryLog(Consumer<Runnable> reply) {
+    public MemoryLog(Consumer<Runnable> reply) {
         this.reply = reply;
     }
 
     /** Keys of the records, by offset. */
-    List<String> keys() {
+    public List<String> keys() {
         return keys;
     }
 
     /** Reads that were answered with records. */
-    int answered() {
+    public int answered() {
         return answered;
     }
 
-    int waiting() {
+    public int waiting() {
         return parked.size();
     }
 
     /** The next read, or those that wait, are refused. */
-    void fail() {
+    public void fail() {
         failing = true;
         wake();
     }
 
-    void append(String key) {
+    public void append(String key) {
         keys.add(key);
         wake();
     }

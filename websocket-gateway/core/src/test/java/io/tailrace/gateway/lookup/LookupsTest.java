@@ -5,14 +5,14 @@ import static io.tailrace.gateway.lookup.OnePartition.KEY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.batch.SelectedRecords;
+import io.tailrace.gateway.index.KeyIndexes;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
 import io.tailrace.gateway.lookup.LookupCall.Latest;
 import io.tailrace.gateway.lookup.LookupCall.Select;
 import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
-import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.log.keys.KeyQuery;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.LogEnd;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.batch.SelectedRecords;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.log.LogHistory;
 import io.tailrace.gateway.lookup.LookupCall;
 import io.tailrace.gateway.lookup.LookupCall.FindLatest;
@@ -21,9 +23,7 @@ import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
-import io.tailrace.gateway.wire.SelectedRecords;
 import io.tailrace.gateway.wire.TableQueries;
-import io.tailrace.gateway.wire.View;
 import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.memory.MemoryUse;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.lookup.OnePartition;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.ClientFrame;
@@ -15,7 +16,6 @@ import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.Encoding;
-import io.tailrace.gateway.wire.View;
 import io.tailrace.log.LogConfig;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;

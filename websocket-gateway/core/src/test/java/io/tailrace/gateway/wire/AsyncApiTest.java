@@ -4,6 +4,9 @@ package io.tailrace.gateway.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.chunk.OneReader;
+import io.tailrace.gateway.chunk.RowsWriter;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.Room;
 import io.tailrace.gateway.presence.Signals;

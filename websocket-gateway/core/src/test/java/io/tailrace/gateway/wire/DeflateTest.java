@@ -4,6 +4,8 @@ package io.tailrace.gateway.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.gateway.chunk.RowsWriter;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Filter;
 import io.vertx.core.buffer.Buffer;

@@ -10,7 +10,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.index.KeyLookups;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.log.LogConfig;

@@ -17,7 +17,7 @@ import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.durable.StreamMachine.Clocks;
 import io.tailrace.gateway.durable.StreamMachine.Effect;
-import io.tailrace.gateway.log.KeyLookups;
+import io.tailrace.gateway.index.KeyLookups;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.log.LogConfig;

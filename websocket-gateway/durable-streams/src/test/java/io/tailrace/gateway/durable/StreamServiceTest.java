@@ -16,7 +16,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.log.KeyIndexes;
+import io.tailrace.gateway.index.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.disk.RealDisk;

@@ -3,7 +3,9 @@ package io.tailrace.gateway.websocket;
 
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.chunk.RowsWriter;
 import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.frames.FrameWriter;
 import io.tailrace.gateway.login.TokenPolicy;
 import io.tailrace.gateway.loop.LoopDependencies;
@@ -23,8 +25,6 @@ import io.tailrace.gateway.subscription.Delivery;
 import io.tailrace.gateway.subscription.GroupSubscription;
 import io.tailrace.gateway.subscription.SubscriptionHost;
 import io.tailrace.gateway.subscription.TableSubscription;
-import io.tailrace.gateway.wire.RowsWriter;
-import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.websocket;
 
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.frames.FrameWriter;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.session.Chunk;
@@ -14,7 +15,6 @@ import io.tailrace.gateway.subscription.GroupSubscription;
 import io.tailrace.gateway.subscription.Outlet;
 import io.tailrace.gateway.wire.BinaryFrames;
 import io.tailrace.gateway.wire.Older;
-import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.batch;
+
+import io.tailrace.cluster.bus.Read.AbortedTransaction;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.log.append.ItemLimit;
+import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.protocol.record.RecordView;
+import io.tailrace.protocol.record.SnappyBlocks;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.apache.kafka.common.utils.internals.CloseableIterator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Iterates over the committed records of stored batches. It decompresses them, and skips records before the position,
+ * transaction markers and aborted records.
+ *
+ * <p>It decompresses record by record, so a small batch that expands to gigabytes costs only as much as is read. An
+ * instance scans consecutive reads of the log, on a worker thread.
+ */
+public final class BatchScan {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BatchScan.class);
+
+    /**
+     * The maximum size of a decompressed record; a larger one is skipped with the rest of its batch. It is a small
+     * fraction of the heap, because several records are in memory at a time, each in several encodings.
+     */
+    public static final int MAX_RECORD_BYTES = ItemLimit.GATEWAY_RECORD.bytes();
+
+    private final BufferSupplier buffers = BufferSupplier.create();
+    private final FramedRecord.Wrapper frames = new FramedRecord.Wrapper();
+
+    /** The position, as numbers, because it moves with each record that the scan skips. */
+    private long offset;
+
+    private int epoch;
+
+    /** The keys whose records the visitor needs; null for all records. */
+    private @Nullable Predicate<@Nullable ByteBuffer> keys;
+
+    /** All those keys, if they can be listed. */
+    private @Nullable Set<ByteBuffer> exact;
+
+    private int batchEpoch;
+    private boolean hasOmitted;
+
+    /** The offsets of the current excerpt that may have those keys; null if they are not known. */
+    private @Nullable NavigableSet<Long> candidates;
+
+    /** The next offset that the visitor needs. */
+    private long wanted;
+
+    public BatchScan(Position from) {
+        moveTo(from.offset(), from.leaderEpoch());
+    }
+
+    /** Makes the scan skip the records of all other keys. Those of uncompressed batches are then not even parsed. */
+    public void restrictTo(KeyIndex<?> needed) {
+        keys = needed::covers;
+        exact = needed.exactKeys();
+    }
+
+    public void restrictTo(Predicate<@Nullable ByteBuffer> needed) {
+        keys = needed;
+    }
+
+    /** Returns true if a record was too large for this node's heap. */
+    boolean hasOmitted() {
+        return hasOmitted;
+    }
+
+    /** Returns the position from which a read begins with the record that is being visited. */
+    public Position positionOf(Record record) {
+        return new Position(record.offset(), record.offset() == offset ? epoch : batchEpoch);
+    }
+
+    /** Receives records in offset order. */
+    public interface Visitor {
+
+        /**
+         * Handles one record. Returns false to reject it and stop the scan, whose position then stays before this
+         * record.
+         */
+        boolean visit(Record record);
+
+        /**
+         * Returns the lowest offset, at or after the given one, whose record the visitor needs. The scan skips the
+         * records in between.
+         */
+        default long firstWanted(long offset) {
+            return offset;
+        }
+    }
+
+    /**
+     * Returns where a later scan would continue: after the last record that the visitor accepted, and after any offsets
+     * that were skipped since.
+     */
+    public Position position() {
+        return new Position(offset, epoch);
+    }
+
+    /** Passes the committed records of consecutive excerpts to the visitor, until it stops the scan. */
+    public void run(List<Excerpt> excerpts, Visitor visitor) {
+        for (Excerpt excerpt : excerpts) {
+            candidates = exact == null ? null : excerpt.offsetsOf(exact);
+            Position end = excerpt.end();
+            if (firstWanted(offset, visitor) >= end.offset()) {
+                moveTo(end.offset(), end.leaderEpoch());
+            } else if (!run(excerpt.aborted(), excerpt.batches(), visitor)) {
+                return;
+            }
+        }
+    }
+
+    /**
+     * Passes the committed records of the batches to the visitor. Returns false if the visitor stopped the scan before
+     * the end.
+     *
+     * @param aborted the aborted transactions that the read of these batches returned
+     */
+    public boolean run(List<AbortedTransaction> aborted, ByteBuffer batches, Visitor visitor) {
+        Committed committed = new Committed(aborted);
+        RecordBatchView view = new RecordBatchView().over(batches);
+        for (RecordBatch batch : MemoryRecords.readableRecords(batches).batches()) {
+            view.next();
+            boolean isHidden = committed.hides(batch); // also before the position, where a marker may end a transaction
+            if (batch.lastOffset() < offset) {
+                continue;
+            }
+            if (!isHidden && !run(batch, view, visitor)) {
+                return false;
+            }
+            moveTo(batch.nextOffset(), batch.partitionLeaderEpoch());
+        }
+        return true;
+    }
+
+    private boolean run(RecordBatch batch, RecordBatchView view, Visitor visitor) {
+        wanted = firstWanted(Math.max(offset, batch.baseOffset()), visitor);
+        if (wanted > batch.lastOffset()) {
+            return true;
+        }
+        batchEpoch = batch.partitionLeaderEpoch();
+        try {
+            return batch.isCompressed() ? runCompressed(batch, view, visitor) : runUncompressed(view, visitor);
+        } catch (InvalidRecordException tooLarge) {
+            hasOmitted = true;
+            LOG.warn(
+                    "HTTP clients do not get the records from offset {} to {}: {}. A larger heap (TAILRACE_HEAP) unpacks larger records",
+                    offset,
+                    batch.lastOffset(),
+                    tooLarge.getMessage());
+            return true;
+        }
+    }
+
+    private boolean runUncompressed(RecordBatchView batch, Visitor visitor) {
+        long last = batch.lastOffset();
+        for (RecordView record = new RecordView(batch); wanted <= last && record.next(); ) {
+            if (record.offset() >= wanted) {
+                boolean isNeeded = keys == null || keys.test(record.key());
+                if (isNeeded && !visitor.visit(frames.wrap(record.toRecord()))) {
+                    return false;
+                }
+                pass(record.offset(), batch, visitor);
+            }
+        }
+        return true;
+    }
+
+    private boolean runCompressed(RecordBatch batch, RecordBatchView view, Visitor visitor) {
+        SnappyBlocks.check(view);
+        long last = batch.lastOffset();
+        try (CloseableIterator<Record> records = batch.streamingIterator(buffers, MAX_RECORD_BYTES)) {
+            while (wanted <= last && records.hasNext()) {
+                Record record = records.next();
+                if (record.offset() >= wanted) {
+                    boolean isNeeded = keys == null || keys.test(record.key());
+                    if (isNeeded && !visitor.visit(frames.wrap(record))) {
+                        return false;
+                    }
+                    pass(record.offset(), view, visitor);
+                }
+            }
+        }
+        return true;
+    }
+
+    private void pass(long recordOffset, RecordBatchView batch, Visitor visitor) {
+        moveTo(recordOffset + 1, batch.partitionLeaderEpoch());
+        wanted = firstWanted(offset, visitor);
+    }
+
+    private long firstWanted(long from, Visitor visitor) {
+        long first = visitor.firstWanted(from);
+        if (candidates == null) {
+            return first;
+        }
+        Long candidate = candidates.ceiling(first);
+        return candidate == null ? Long.MAX_VALUE : candidate;
+    }
+
+    private void moveTo(long nextOffset, int lastEpoch) {
+        offset = nextOffset;
+        epoch = lastEpoch;
+    }
+}

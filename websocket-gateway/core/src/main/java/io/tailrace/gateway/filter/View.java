@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.filter;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.gateway.batch.FramedRecord;
+import io.tailrace.gateway.decoding.Decoded;
+import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.session.Filter;
+import io.tailrace.gateway.session.Filter.FieldTest;
+import io.tailrace.gateway.session.Filter.HeaderTest;
+import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.value.Field;
+import io.tailrace.gateway.value.Fields;
+import io.tailrace.gateway.value.Value;
+import io.tailrace.gateway.wire.Encoding;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The filter and the encoding of a subscriber. Subscribers with equal views share the work of filtering and encoding
+ * records. The hash code and {@code showsAll} are computed in advance, because they are needed for every delivery and
+ * every record.
+ */
+public final class View {
+
+    /** The view of subscribers that receive whole batches as they are stored, without a filter. */
+    public static final View STORED = all(Encoding.STORED);
+
+    private static final ByteBuffer JSON_NULL = ByteBuffer.wrap("null".getBytes(UTF_8));
+
+    private final Encoding encoding;
+    private final Filter filter;
+    private final boolean packed;
+    private final @Nullable TopicSchemas schemas;
+    private final int hash;
+    private final boolean showsAll;
+
+    public View(Encoding encoding, Filter filter) {
+        this(encoding, filter, false);
+    }
+
+    /**
+     * Creates a view whose records are not decoded with schemas.
+     *
+     * @param packed whether the output is compressed by {@code Deflate}
+     */
+    public View(Encoding encoding, Filter filter, boolean packed) {
+        this(encoding, filter, packed, null);
+    }
+
+    private View(Encoding encoding, Filter filter, boolean packed, @Nullable TopicSchemas schemas) {
+        this.schemas = schemas;
+        this.encoding = encoding;
+        this.filter = filter;
+        this.packed = packed;
+        this.hash = Objects.hash(encoding, filter, packed, schemas);
+        this.showsAll = filter.isAll();
+    }
+
+    /**
+     * Returns a copy of this view whose records are decoded with these schemas, or not decoded if the argument is null.
+     */
+    public View decodedBy(@Nullable TopicSchemas chosen) {
+        return new View(encoding, filter, packed, chosen);
+    }
+
+    /** Returns a copy of this view with another filter. */
+    public View with(Filter other) {
+        return new View(encoding, other, packed, schemas);
+    }
+
+    @Nullable
+    public TopicSchemas schemas() {
+        return schemas;
+    }
+
+    @Nullable
+    public Decoded decoded(Record record) {
+        return FramedRecord.decoded(record, schemas);
+    }
+
+    public Encoding encoding() {
+        return encoding;
+    }
+
+    public Filter filter() {
+        return filter;
+    }
+
+    public boolean isPacked() {
+        return packed;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other
+                || other instanceof View view
+                        && hash == view.hash
+                        && encoding == view.encoding
+                        && packed == view.packed
+                        && Objects.equals(schemas, view.schemas)
+                        && filter.equals(view.filter);
+    }
+
+    @Override
+    public int hashCode() {
+        return hash;
+    }
+
+    @Override
+    public String toString() {
+        return encoding + (packed ? " packed " : " ") + filter;
+    }
+
+    public static View all(Encoding encoding) {
+        return new View(encoding, Filter.ALL);
+    }
+
+    /** Whether subscribers receive whole batches as they are stored, instead of individual records. */
+    public boolean showsBatches() {
+        return encoding == Encoding.STORED;
+    }
+
+    /**
+     * Returns true if the filter tests only the key, so that every record that {@code KeyIndex} finds for it matches.
+     */
+    boolean asksForKeyOnly() {
+        return filter.headers().isEmpty()
+                && filter.fields().isEmpty()
+                && (filter.keys() == null
+                        ? filter.key() == null || filter.keyPrefix() == null
+                        : filter.key() == null && filter.keyPrefix() == null);
+    }
+
+    public boolean shows(Record record) {
+        return showsAll || (keyFits(record.key()) && headersFit(record.headers()) && fieldsFit(record));
+    }
+
+    /** Returns the record in a form that is decoded and parsed only once for all views. Those of a {@code BatchScan} have it. */
+    public static Record parsed(Record record) {
+        return FramedRecord.of(record);
+    }
+
+    /** Returns the value of a field, or {@link Value#MISSING}. Like all that read fields, it throws if the node lacks the schema. */
+    public Value sortValue(Record record, Field field) {
+        return fields(record, field).get(field);
+    }
+
+    /** Returns keys of which one is among the {@link FieldTest#hashKeys} of each equality test that the field passes. */
+    public Set<Object> hashKeys(Record record, Field field) {
+        Set<Object> keys = new HashSet<>();
+        fields(record, field).anyMatch(field, value -> {
+            value.addHashKeys(keys);
+            return false;
+        });
+        return keys;
+    }
+
+    /** Returns true for a tombstone, and for the JSON {@code null} that Kafka Connect can write instead. It never throws. */
+    public boolean isDeletion(Record record) {
+        ByteBuffer value = record.value();
+        if (value == null) {
+            return true;
+        }
+        boolean isNumber = schemas != null && schemas.numberFormat(false).read(value) != null;
+        // Most payloads are objects, which their last byte reveals without parsing.
+        return !isNumber
+                && (value.equals(JSON_NULL)
+                        || (Fields.mayHaveEnvelope(value)
+                                && value.get(value.limit() - 2) != '}'
+                                && Fields.of(value).isNull()));
+    }
+
+    /** Returns true if the record has a value of a suitable type for each test of order or prefix. */
+    public boolean isComparable(Record record) {
+        Record parsed = parsed(record);
+        return filter.fields().stream().allMatch(test -> isComparable(parsed, test));
+    }
+
+    private boolean isComparable(Record record, FieldTest test) {
+        return test.appliesTo(Value.MISSING) || fields(record, test.field()).anyMatch(test.field(), test::appliesTo);
+    }
+
+    /** Returns an error for the client if a test cannot hold for the type that its field has in this record. */
+    public @Nullable String typeMismatch(Record record) {
+        Record parsed = parsed(record);
+        for (FieldTest test : filter.fields()) {
+            Value value = isComparable(parsed, test) ? Value.MISSING : sortValue(parsed, test.field());
+            if (!value.isNull() && !value.equals(Value.MISSING)) {
+                return "the test " + test + " cannot hold, because the field is " + value.typeName()
+                        + "; compare it in that form, or write the records with a schema that names its type";
+            }
+        }
+        return null;
+    }
+
+    private Fields fields(Record record, Field field) {
+        return FramedRecord.of(record).fields(schemas, field.isOfKey());
+    }
+
+    public boolean decodes() {
+        return schemas != null;
+    }
+
+    /** Returns a view that selects the same records, and is equal for all encodings. */
+    public View withoutEncoding() {
+        return new View(Encoding.JSON_FRAME, filter, false, schemas);
+    }
+
+    private boolean fieldsFit(Record record) {
+        if (filter.fields().isEmpty()) {
+            return true;
+        }
+        Record parsed = parsed(record);
+        for (FieldTest test : filter.fields()) {
+            if (!fields(parsed, test.field()).anyMatch(test.field(), test::holdsFor)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Returns the record's value as JSON, decoded with its schema; null if it was not decoded. Throws while the schema
+     * registry is unavailable, because the filter would otherwise skip records that match.
+     */
+    @Nullable
+    public ByteBuffer valueToTest(Record record) {
+        Decoded decoded = decoded(record);
+        Decoded.Part value = decoded == null ? null : decoded.value();
+        if (value != null && value.isPending()) {
+            throw new IllegalStateException("cannot filter offset " + record.offset() + ": " + value.error());
+        }
+        return value == null ? null : value.json();
+    }
+
+    private boolean keyFits(@Nullable ByteBuffer key) {
+        ByteBuffer whole = filter.key();
+        ByteBuffer prefix = filter.keyPrefix();
+        KeyScope several = filter.keys();
+        return (whole == null || whole.equals(key))
+                && (prefix == null || KeyScope.begins(key, prefix))
+                && (several == null || several.contains(key));
+    }
+
+    private boolean headersFit(Header[] headers) {
+        for (HeaderTest test : filter.headers()) {
+            boolean found = false;
+            for (Header header : headers) {
+                byte[] value = header.value();
+                found |= value != null
+                        && header.key().equals(test.name())
+                        && (test.isPrefix()
+                                ? KeyScope.begins(ByteBuffer.wrap(value), test.value())
+                                : ByteBuffer.wrap(value).equals(test.value()));
+            }
+            if (!found) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

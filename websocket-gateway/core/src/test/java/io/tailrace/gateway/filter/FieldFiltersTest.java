@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.filter;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.gateway.value.Fields;
+import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.gateway.wire.Filters;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Single quotes in these texts stand for those of JSON. */
+final class FieldFiltersTest {
+
+    private static final String TICKET =
+            """
+            {'schema':{'type':'struct','fields':[{'field':'after','type':'struct','fields':[
+             {'field':'amount','type':'bytes','name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'2'}},
+             {'field':'rate','type':'struct','name':'io.debezium.data.VariableScaleDecimal'},
+             {'field':'due','type':'int32','name':'io.debezium.time.Date'},
+             {'field':'at','type':'array','items':{'type':'int64','name':'io.debezium.time.MicroTimestamp'}}]}]},
+             'payload':{'after':{'amount':'B8Y=','rate':{'scale':3,'value':'/w=='},'due':20823,'at':[1500000,null]}}}""";
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '~',
+            textBlock =
+                    """
+            1541815603606036481         | '1541815603606036481'        | true
+            1541815603606036482         | '1541815603606036481'        | false
+            99999999999999999998        | 99999999999999999999         | false
+            '7.00'                      | {'gt':'100'}                 | false
+            '250.00'                    | {'gt':100}                   | true
+            5                           | {'lt':'1541815603606036481'} | true
+            '99007199254740993'         | {'lt':'1541815603606036481'} | true
+            1                           | {'ne':'1'}                   | false
+            '1.10'                      | '1.1'                        | false
+            '007'                       | 7                            | false
+            'true'                      | true                         | false
+            true                        | {'le':1}                     | false
+            -0.0                        | 0                            | true
+            1e2                         | 100                          | true
+            0.10000000000000001         | 0.1                          | true
+            12345678901234567.89        | 12345678901234568            | true
+            12345678901234567.89        | '12345678901234567.88'       | false
+            '2026-01-01T12:00:00Z'      | '2026-01-01T14:00+02:00'     | true
+            '2026-01-01T12:00:00'       | '2026-01-01T12:00+02:00'     | true
+            '2027-01-31'                | '2027-01-31T00:00:00.000Z'   | true
+            '2027-01-31'                | '2027-01-31'                 | true
+            '2027-01-31T00:00Z'         | {'gt':'2027-01-31'}          | true
+            'open'                      | {'in':['new','open']}        | true
+            null                        | {'in':[1,null]}              | true
+            2                           | {'in':[2,'2',2.0]}           | true
+            'open'                      | {'in':[]}                    | false
+            """)
+    void comparesAFieldWithItsOperand(String value, String test, boolean matches) {
+        assertMatch("{'json':{'a':" + test + "}}", record("k", "{'a':" + value + "}"), matches);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '~',
+            textBlock =
+                    """
+            'after.amount':19.9                        | true
+            'after.amount':{'gt':100}                  | false
+            'payload.after.amount':{'gt':'7'}          | true
+            'payload.after.amount':'B8Y='              | true
+            'after.rate':-0.001                        | true
+            'payload.after.rate.scale':3               | true
+            'after.due':{'lt':'2027-01-31'}            | true
+            'after.due':{'ge':'2028'}                  | false
+            'payload.after.due':20823                  | true
+            '*.after.due':{'gt':20822}                 | true
+            'after.at.*':'1970-01-01T00:00:01.500Z'    | true
+            'schema.type':'struct'                     | true
+            """)
+    void comparesALogicalTypeInEitherForm(String tests, boolean matches) {
+        assertMatch("{'json':{" + tests + "}}", record("k", TICKET), matches);
+    }
+
+    @Test
+    void writesThePayloadWithItsTypes() {
+        assertThat(UTF_8.decode(Fields.of(record("k", TICKET).value()).payload())
+                        .toString())
+                .isEqualTo(
+                        json(
+                                "{'after':{'amount':19.90,'rate':-0.001,'due':'2027-01-05','at':['1970-01-01T00:00:01.5',null]}}"));
+    }
+
+    @Test
+    void testsDecodedKeys() {
+        Record record = record("{'schema':{'type':'struct'},'payload':{'id':1}}", "3");
+
+        assertMatch("{'keyJson':{'id':1},'json':{'$':3}}", record, true);
+        assertMatch("{'keyJson':{'id':2}}", record, false);
+    }
+
+    @Test
+    void explainsATestThatCannotHold() {
+        View view = view("{'json':{'after.due':{'lt':'2027-01-31'}}}");
+
+        assertThat(view.typeMismatch(record("k", "{'after':{'due':20823}}")))
+                .contains("after.due lt", "a number")
+                .doesNotContain("20823");
+        assertThat(view.typeMismatch(record("k", "{'after':{'due':null}}"))).isNull();
+        assertThat(view.typeMismatch(record("k", TICKET))).isNull();
+    }
+
+    @Test
+    void takesConnectsNullForADeletion() {
+        assertThat(List.of("null", "{'schema':null,'payload':null}", "{'payload':null}", "'null'", "", TICKET))
+                .map(value -> view("{}").isDeletion(record("k", value)))
+                .containsExactly(true, true, false, false, false, false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'json':{'status':'open','owner':%d}}",
+                "{'json':{'owner':{'in':[%d,'x%<d']}}}",
+                "{'json':{'status':'open'},'headers':{'owner':'%d'}}"
+            })
+    void theCandidatesDoNotGrowWithTheUsers(String filter) {
+        FilterIndex<Integer> index = new FilterIndex<>();
+        List<View> views = IntStream.range(0, 1000)
+                .mapToObj(user -> view(filter.formatted(user)))
+                .toList();
+        IntStream.range(0, views.size()).forEach(user -> index.add(views.get(user), user));
+
+        List<Integer> found = new ArrayList<>();
+        index.forEachCandidate(record("k", "{'status':'open','owner':77}"), found::add);
+        IntStream.range(0, views.size()).forEach(user -> index.remove(views.get(user), user));
+
+        assertThat(found).contains(77).hasSizeLessThanOrEqualTo(2);
+        assertThat(index.isEmpty()).isTrue();
+    }
+
+    /** Checks the filter, and that the index does not lose a match. */
+    private static void assertMatch(String filter, Record record, boolean matches) {
+        View view = view(filter);
+        FilterIndex<View> index = new FilterIndex<>();
+        index.add(view, view);
+        List<View> found = new ArrayList<>();
+        index.forEachCandidate(record, found::add);
+
+        assertThat(view.shows(record)).isEqualTo(matches);
+        assertThat(found).hasSizeBetween(matches ? 1 : 0, 1);
+    }
+
+    private static View view(String filter) {
+        return new View(Encoding.JSON_FRAME, Filters.parse(json(filter)));
+    }
+
+    private static Record record(String key, String value) {
+        Header[] headers = {new RecordHeader("owner", "77".getBytes(UTF_8))};
+        return MemoryRecords.withRecords(
+                        Compression.NONE,
+                        new SimpleRecord(
+                                0, json(key).getBytes(UTF_8), json(value).getBytes(UTF_8), headers))
+                .records()
+                .iterator()
+                .next();
+    }
+
+    private static String json(String text) {
+        return text.replace('\'', '"');
+    }
+}
