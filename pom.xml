@@ -100,6 +100,7 @@
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.0</jspecify.version>
     <re2j.version>1.8</re2j.version>
+    <snakeyaml.version>2.5</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <avro.version>1.12.2</avro.version>
     <protobuf.version>4.36.2</protobuf.version>
@@ -135,7 +136,6 @@
     <assertj.version>3.27.6</assertj.version>
     <archunit.version>1.4.1</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
     <japicmp.version>0.24.2</japicmp.version>
     <jmh.version>1.37</jmh.version>
     <selenium.version>4.40.0</selenium.version>
