@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.store;
+
+/**
+ * A sorted map of bytes with one writer, and readers on any thread. A crash may undo its last writes, but only whole
+ * ones. Calls may block, and throw {@link SortedStoreException}.
+ */
+public interface SortedStore extends AutoCloseable {
+
+    /** Also throws if an earlier read has found damage, so that the writer learns of it. */
+    StoreSnapshot snapshot();
+
+    void write(StoreBatch batch);
+
+    /** Removes replaced and deleted values from the files. It can take minutes, and may run beside the writer. */
+    void purge();
+
+    long sizeBytes();
+
+    /** Snapshots and cursors that are still open throw from now on. */
+    @Override
+    void close();
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.protocol.view;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What a definition makes of a sample of its source's oldest and newest records.
+ *
+ * @param rows a few rows as JSON, by their keys
+ * @param columns the names of all columns in the sample; empty if it has no row
+ * @param format such as "Debezium in Connect's JSON"; empty if the sample has no row
+ * @param records the size of the sample
+ * @param errors the place and the defect of a few records that cannot be read
+ * @param isStartGone whether the view needs {@link ViewDefinition#ACCEPT_INCOMPLETE}
+ */
+public record ViewPreview(
+        Map<String, String> rows,
+        List<String> columns,
+        String format,
+        int records,
+        List<String> errors,
+        boolean isStartGone) {}
