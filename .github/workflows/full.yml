@@ -24,14 +24,14 @@ jobs:
       - run: apt-get -q update && apt-get -q -y install git curl procps bzip2 iproute2 e2fsprogs
       # A container has files only for the loop devices that existed at its start.
       - run: for n in $(seq 0 31); do [ -e "/dev/loop$n" ] || mknod "/dev/loop$n" b 7 "$n"; done
-      - uses: actions/checkout@v4
-      - uses: azure/setup-helm@v4
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v7
+      - uses: azure/setup-helm@v5
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: reports
           path: |

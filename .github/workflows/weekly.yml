@@ -43,24 +43,24 @@ jobs:
             root: true # Ubuntu denies other users the namespaces of OneAddressIT
             packages: kcat haproxy wine python3-venv krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # for the commit of the last release
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
           cache: maven
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 20
       - if: matrix.name == 'foreign-clients' || startsWith(matrix.name, 'full')
-        uses: actions/setup-go@v5
+        uses: actions/setup-go@v7
         with:
           go-version-file: tests/system/src/test/resources/foreign-clients/go/go.mod
           cache: false
       - if: matrix.name == 'earlier' || matrix.name == 'faults'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - if: matrix.packages
@@ -75,7 +75,7 @@ jobs:
           sudo git config --global --add safe.directory '*'
           sudo prlimit --nofile=65536 env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" ${{ matrix.script }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.name }}-reports
           path: |
@@ -85,7 +85,7 @@ jobs:
             !**/*.img
           if-no-files-found: ignore
       - if: always() && matrix.result
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.name }}
           path: ${{ matrix.result }}
