@@ -146,7 +146,7 @@ nav:
       - reference/group-configs.md
       - reference/tokens.md
       - reference/metrics.md
-      - reference/memory.md
+      - reference/bounds.md
       - reference/jmx.md
       - reference/backup-status.md
       - Gateway protocol: reference/gateway-protocol.md
@@ -179,3 +179,4 @@ nav:
           - Contributing: contributing.md
           - internals/testing.md
           - internals/running-benchmarks.md
+          - internals/releasing.md

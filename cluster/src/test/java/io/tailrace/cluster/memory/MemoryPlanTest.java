@@ -95,7 +95,7 @@ final class MemoryPlanTest {
 
     @Test
     void theManualListsAllUses() throws IOException {
-        String page = "docs/reference/memory.md";
+        String page = "docs/reference/bounds.md";
         String head = "| `use` | kind | holds | guaranteed | at most | at the limit |\n|---|---|---|---|---|---|\n";
         String rows = USES.stream()
                 .map(use -> "| `%s` | %s | %s | %s | %s | %s |\n"

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class StateMemory implements Shareable {
 
-    /** The kinds of state that clients create on a node. {@code docs/operations/sizing.md} has the cost of each entry. */
+    /** The kinds of state that clients create on a node. {@code docs/reference/bounds.md} has the cost of each entry. */
     public enum Kind {
         PRODUCERS(MemoryUse.PRODUCERS),
         GROUPS(MemoryUse.GROUPS),
