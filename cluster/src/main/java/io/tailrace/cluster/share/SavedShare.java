@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The persistent state of a {@link SharePartition}.
@@ -36,6 +37,16 @@ public record SavedShare(long startOffset, int doneCount, List<StateBatch> batch
 
     public static SavedShare startingAt(long offset) {
         return new SavedShare(offset, 0, List.of());
+    }
+
+    /** Returns null if no record waits for its dead letter, or if a node of 0.6.0 has written or stored this state. */
+    public @Nullable LetterMark letterMark() {
+        for (StateBatch batch : batches) {
+            if (batch.mark() != null) {
+                return batch.mark();
+            }
+        }
+        return null;
     }
 
     /** Returns this state with each due time replaced. Ranges without one stay as they are. */
@@ -71,10 +82,18 @@ public record SavedShare(long startOffset, int doneCount, List<StateBatch> batch
      *
      * @param dueMs when the retry backoff of available records ends, or 0. Kafka's messages have no field for it, so it
      *     is a tagged field, which other readers skip
+     * @param mark another tagged field. The first range in the state ARCHIVING carries it for all
      */
-    public record StateBatch(long first, long last, DeliveryState state, int deliveries, long dueMs) {
+    public record StateBatch(
+            long first, long last, DeliveryState state, int deliveries, long dueMs, @Nullable LetterMark mark) {
         /** Far above the tags that Kafka assigns. */
         private static final int DUE_TAG = 10_000;
+
+        private static final int MARK_TAG = 10_001;
+
+        public StateBatch(long first, long last, DeliveryState state, int deliveries, long dueMs) {
+            this(first, last, state, deliveries, dueMs, null);
+        }
 
         public StateBatch(long first, long last, DeliveryState state, int deliveries) {
             this(first, last, state, deliveries, 0);
@@ -87,21 +106,29 @@ public record SavedShare(long startOffset, int doneCount, List<StateBatch> batch
         public static StateBatch of(long first, long last, byte code, short deliveries, Message message) {
             DeliveryState state = DeliveryState.of(code);
             long dueMs = 0;
+            LetterMark mark = null;
             for (RawTaggedField field : message.unknownTaggedFields()) {
                 if (state == DeliveryState.AVAILABLE && field.tag() == DUE_TAG && field.size() == Long.BYTES) {
                     dueMs = Math.max(0, ByteBuffer.wrap(field.data()).getLong());
+                } else if (state == DeliveryState.ARCHIVING
+                        && field.tag() == MARK_TAG
+                        && field.size() == LetterMark.BYTES) {
+                    mark = LetterMark.decode(field.data());
                 }
             }
-            return new StateBatch(first, last, state, deliveries, dueMs);
+            return new StateBatch(first, last, state, deliveries, dueMs, mark);
         }
 
-        /** Adds the due time, if there is one, to Kafka's form of this range. Returns that message. */
+        /** Adds the tagged fields to Kafka's form of this range. Returns that message. */
         public <M extends Message> M tag(M message) {
             if (dueMs != 0) {
                 message.unknownTaggedFields()
                         .add(new RawTaggedField(
                                 DUE_TAG,
                                 ByteBuffer.allocate(Long.BYTES).putLong(dueMs).array()));
+            }
+            if (mark != null) {
+                message.unknownTaggedFields().add(new RawTaggedField(MARK_TAG, mark.encode()));
             }
             return message;
         }

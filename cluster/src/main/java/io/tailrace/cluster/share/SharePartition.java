@@ -5,6 +5,7 @@ import io.tailrace.cluster.share.SavedShare.StateBatch;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.protocol.Errors;
@@ -58,6 +59,7 @@ public final class SharePartition {
     private long endOffset;
     private long logStartOffset;
     private boolean changed;
+    private @Nullable LetterMark letterMark;
 
     /** Null unless the group uses key ordering. */
     private final @Nullable KeyOrder keys;
@@ -74,6 +76,7 @@ public final class SharePartition {
     public SharePartition(SavedShare saved, boolean byKey) {
         startOffset = saved.startOffset();
         endOffset = startOffset;
+        letterMark = saved.letterMark();
         saved.batches().stream().sorted(PRECEDENCE).forEach(batch -> restore(batch));
         advance();
         changed = false;
@@ -397,6 +400,12 @@ public final class SharePartition {
         advance();
     }
 
+    /** Sets the position from which the next leader searches for dead letters. */
+    public void markLetters(@Nullable LetterMark mark) {
+        changed |= ranges.archiving() > 0 && !Objects.equals(mark, letterMark);
+        letterMark = mark;
+    }
+
     /** Moves the start offset up to the log's start offset, after older records were deleted. */
     public void logStartsAt(long offset) {
         logStartOffset = Math.max(logStartOffset, offset);
@@ -461,12 +470,16 @@ public final class SharePartition {
         }
         List<StateBatch> batches = new ArrayList<>();
         long done = 0;
+        LetterMark mark = letterMark;
         for (InFlight range : ranges.all()) {
             done += range.state().isFinal() ? range.size() : 0;
             if (range.deliveries() > 0 || range.state().isFinal()) {
                 DeliveryState state = range.state() == DeliveryState.ACQUIRED ? DeliveryState.AVAILABLE : range.state();
                 long dueMs = range.isInBackoff() && ranges.count() <= MAX_RANGES_WITH_DUE_TIMES ? range.untilMs() : 0;
-                batches.add(new StateBatch(range.first(), range.last(), state, range.deliveries(), dueMs));
+                boolean isArchiving = state == DeliveryState.ARCHIVING;
+                batches.add(new StateBatch(
+                        range.first(), range.last(), state, range.deliveries(), dueMs, isArchiving ? mark : null));
+                mark = isArchiving ? null : mark;
             }
         }
         return new SavedShare(startOffset, (int) Math.min(Integer.MAX_VALUE, done), batches);

@@ -26,6 +26,8 @@ record StoredShare(int snapshotEpoch, int stateEpoch, int leaderEpoch, long crea
         }
         List<StateBatch> all = new ArrayList<>(saved.batches());
         all.addAll(update.batches());
-        return new SharePartition(new SavedShare(start, 0, all)).save();
+        SharePartition merged = new SharePartition(new SavedShare(start, 0, all));
+        merged.markLetters(update.letterMark());
+        return merged.save();
     }
 }

@@ -4,6 +4,7 @@ package io.tailrace.cluster.share;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -186,5 +187,30 @@ class RetriesAndDeadLettersTest {
                 .parseHex("0000000000000000000000000000000000000000000300000000000000000000000000000000"
                         + "02000000000000000300000000000000040000020001000400000000");
         assertThat(read(value).batches()).containsExactly(new SavedShare.StateBatch(3, 4, DeliveryState.AVAILABLE, 2));
+    }
+
+    @Test
+    void theCoordinatorStoresTheMarkOfTheNewestWrite() {
+        acquire(3, LETTERS, 0);
+        say(0, 0, AcknowledgeType.REJECT, LETTERS, 0);
+        say(2, 2, AcknowledgeType.REJECT, LETTERS, 0);
+        StoredShare stored = new StoredShare(0, 0, 0, 0, partition.save());
+        // A leader of 0.6.0 writes no mark.
+        for (LetterMark mark :
+                Arrays.asList(new LetterMark(new Uuid(1, 2), 3, 4), new LetterMark(new Uuid(5, 6), 0, 1), null)) {
+            partition.markLetters(mark);
+            assertThat(partition.isChanged()).isTrue();
+            stored = stored.with(0, stored.updated(partition.save()));
+            List<SavedShare.StateBatch> decoded = stored.saved().batches().stream()
+                    .map(it -> SavedShare.StateBatch.of(
+                            it.first(),
+                            it.last(),
+                            it.state().code(),
+                            (short) it.deliveries(),
+                            it.tag(new ShareSnapshotValue.StateBatch())))
+                    .toList();
+            assertThat(new SharePartition(new SavedShare(0, 0, decoded)).save().letterMark())
+                    .isEqualTo(mark);
+        }
     }
 }

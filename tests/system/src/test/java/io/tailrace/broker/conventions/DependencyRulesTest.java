@@ -80,6 +80,7 @@ final class DependencyRulesTest {
             "coordinator",
             "group",
             "transaction",
+            "outbox",
             "share",
             "api",
             "api.produce",

@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -25,6 +27,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.junit.jupiter.api.AfterAll;
@@ -200,6 +203,50 @@ class ShareRetriesIT {
                     .extracting(letter -> headers(letter).get("offset"))
                     .containsExactly("0", "1", "2");
             assertThat(letters.get(0).value()).as("without the copy").isNull();
+        }
+    }
+
+    /** The test writes the letter of a leader that ends before it saves the result. A state of 0.6.0 has no mark. */
+    @Test
+    void aNewLeaderFindsALetterInABusyTopicWithoutAMark() throws Exception {
+        int others = 100_001;
+        node.topic("claims", 1);
+        node.topic("dlq.claims", 1);
+        clients.configure("claiming", "errors.deadletterqueue.topic.name", "dlq.claims");
+        clients.produce("claims", 0, 2);
+        try (var consumer = clients.join("claiming", "claims", EXPLICIT, "explicit")) {
+            for (int rejected = 0; rejected < 2; ) {
+                for (ConsumerRecord<String, String> record : ShareClients.poll(consumer)) {
+                    consumer.acknowledge(record, AcknowledgeType.REJECT);
+                    rejected++;
+                }
+                assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
+            }
+        }
+        ProducerRecord<String, String> letter = new ProducerRecord<>("dlq.claims", "");
+        Map.of("topic", "claims", "partition", "0", "offset", "0", "group", "claiming")
+                .forEach((name, value) ->
+                        letter.headers().add("__dlq.errors." + name, value.getBytes(StandardCharsets.UTF_8)));
+        node.produce(1 + others, i -> i == 0 ? letter : new ProducerRecord<>("dlq.claims", ""));
+        node.restart();
+        node.admin()
+                .incrementalAlterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.TOPIC, "dlq.claims"),
+                        List.of(new AlterConfigOp(
+                                new ConfigEntry("errors.deadletterqueue.group.enable", "true"),
+                                AlterConfigOp.OpType.SET))))
+                .all()
+                .get();
+        clients.produce("claims", 2, 3);
+
+        TopicPartition letters = new TopicPartition("dlq.claims", 0);
+        try (var member = clients.join("claiming", "claims");
+                var reader = node.consumer(letters)) {
+            ShareClients.poll(member);
+            reader.seek(letters, 1 + others);
+            assertThat(BrokerFixture.poll(reader, 1))
+                    .extracting(it -> headers(it).get("offset"))
+                    .containsExactly("1");
         }
     }
 

@@ -2,6 +2,7 @@
 package io.tailrace.broker.share;
 
 import io.tailrace.broker.controller.ControllerClient;
+import io.tailrace.broker.outbox.ClusterLog;
 import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;

@@ -135,28 +135,22 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
     }
 
     /**
-     * Scans records of the dead letter topic, and returns the source offsets of those that this group wrote for this
-     * partition. The offsets are text, as in the headers.
+     * Scans a batch of the dead letter topic, and returns the source offsets of the letters that this group wrote for
+     * this partition. The offsets are text, as in the headers.
      */
-    Set<String> offsetsIn(Read.Result letters) {
+    Set<String> offsetsIn(RecordBatchView batch) {
         Set<String> offsets = new HashSet<>();
-        RecordBatchView batch =
-                new RecordBatchView().over(SlicedBatches.all(letters.records()).buffer());
-        while (batch.next()) {
-            if (!batch.isControl()) {
-                try (CloseableIterator<Record> records = DecompressionLimits.DEFAULT.records(batch)) {
-                    while (records.hasNext()) {
-                        Header[] headers = records.next().headers();
-                        if (topic.equals(last(headers, TOPIC))
-                                && String.valueOf(origin.partition()).equals(last(headers, PARTITION))
-                                && origin.groupId().equals(last(headers, GROUP))) {
-                            offsets.add(last(headers, OFFSET));
-                        }
-                    }
-                } catch (KafkaException unreadable) {
-                    // Skip the batch. It is from another producer, because our dead letters are always readable.
+        try (CloseableIterator<Record> records = DecompressionLimits.DEFAULT.records(batch)) {
+            while (records.hasNext()) {
+                Header[] headers = records.next().headers();
+                if (topic.equals(last(headers, TOPIC))
+                        && String.valueOf(origin.partition()).equals(last(headers, PARTITION))
+                        && origin.groupId().equals(last(headers, GROUP))) {
+                    offsets.add(last(headers, OFFSET));
                 }
             }
+        } catch (KafkaException unreadable) {
+            // Skip the batch. It is from another producer, because our dead letters are always readable.
         }
         return offsets;
     }
@@ -168,7 +162,7 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
     private static String last(Header[] headers, String name) {
         for (int i = headers.length - 1; i >= 0; i--) {
             if (headers[i].key().equals(name)) {
-                return new String(headers[i].value(), UTF_8);
+                return headers[i].value() == null ? "" : new String(headers[i].value(), UTF_8);
             }
         }
         return "";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.share;
 
+import io.tailrace.broker.outbox.Outbox;
 import io.tailrace.broker.time.Backoff;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.ByteBudget;
@@ -12,16 +13,17 @@ import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.config.GroupConfigs;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.share.DeadLetterRange;
+import io.tailrace.cluster.share.LetterMark;
 import io.tailrace.cluster.share.SavedShare;
 import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.cluster.share.SharePartition;
-import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
-import org.apache.kafka.common.compress.Compression;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,9 +33,9 @@ import org.slf4j.LoggerFactory;
  * Writes the records that a share group has given up on to its dead letter topic, exactly once.
  *
  * <p>Each record takes three steps: save that it is given up, write its dead letter, save that this is written. So a
- * dead-lettered record is never delivered again. A new leader first searches for the former leader's dead letters. The
- * search also fences that leader: the dead letter topic rejects its writes from then on. A batch with an unknown
- * outcome is sent again unchanged, with an idempotent producer id. Failed writes are retried without a time limit.
+ * dead-lettered record is never delivered again. A new leader first searches for the former leader's dead letters,
+ * from the saved {@link LetterMark}; see {@link Outbox}. Without a mark it searches the whole partition. A batch with an
+ * unknown outcome is sent again unchanged. Failed writes are retried without a time limit.
  *
  * <p>Confined to the context of its verticle.
  */
@@ -43,19 +45,15 @@ final class DeadLetters {
 
     private static final int READ_BYTES = 1 << 20;
     private static final int MAX_LETTERS = 1_000;
-    private static final long TIMEOUT_MS = 30_000;
     private static final Backoff BACKOFF = new Backoff(500, 30_000);
-    private static final short ACKS_ALL = -1;
-    private static final short PRODUCER_EPOCH = 0;
-    private static final long NO_PRODUCER_ID = -1;
 
     /** A batch in flight. Retries send it unchanged. */
-    private record Batch(PartitionKey to, List<SimpleRecord> letters, List<DeadLetterRange> due, long upTo) {}
+    private record Batch(Outbox.Slot slot, List<SimpleRecord> letters, List<DeadLetterRange> due, long upTo) {}
 
     private final ShareServices services;
     private final ShareKey key;
     private final PartitionKey partition;
-    private final LeaderClaim leadership;
+    private final Outbox outbox;
     private final SharePartition share;
     private final Runnable onChange;
     private final DeadLetterTopic topic;
@@ -72,8 +70,10 @@ final class DeadLetters {
     private boolean mayHaveLetters;
 
     private @Nullable Batch batch;
-    private long producerId = NO_PRODUCER_ID;
-    private int sequence;
+
+    /** The mark that must be saved before the next write, or null. */
+    private @Nullable LetterMark unsavedMark;
+
     private int maxLetters = MAX_LETTERS;
     private int failures;
 
@@ -82,7 +82,11 @@ final class DeadLetters {
         this.services = services;
         this.key = key;
         this.partition = leadership.partition();
-        this.leadership = leadership;
+        this.outbox = new Outbox(
+                services.context(),
+                services.deadLetters().log(),
+                services.deadLetters().producerIds(),
+                leadership);
         this.share = share;
         this.onChange = onChange;
         this.topic = new DeadLetterTopic(services, partition);
@@ -100,6 +104,9 @@ final class DeadLetters {
      */
     void written(SavedShare saved) {
         written = saved;
+        if (saved.letterMark() == null || Objects.equals(saved.letterMark(), unsavedMark)) {
+            unsavedMark = null;
+        }
         proceed();
     }
 
@@ -109,7 +116,7 @@ final class DeadLetters {
     }
 
     private void proceed() {
-        if (busy || ended) {
+        if (busy || ended || unsavedMark != null) {
             return;
         }
         List<DeadLetterRange> due = share.givenUp(written);
@@ -130,6 +137,7 @@ final class DeadLetters {
         if (services.deadLetterTopic(key.groupId()).isEmpty()) {
             // The group no longer has a dead letter topic, so finish these records without writing them.
             due.forEach(range -> share.finishArchiving(range.first(), range.last()));
+            abandonBatch();
             done();
             return;
         }
@@ -172,20 +180,48 @@ final class DeadLetters {
 
     /** Searches the dead letter topic, and marks the pending records that are already there as written. */
     private Future<Void> skipExistingLetters(TopicImage to, List<DeadLetterRange> due) {
-        return new DeadLetterSearch(
-                        services.context(), services.deadLetters().log(), leadership, topic.partition(to), records())
-                .find()
-                .map(offsets -> {
-                    for (DeadLetterRange range : due) {
-                        for (long offset = range.first(); offset <= range.last(); offset++) {
-                            if (offsets.contains(String.valueOf(offset))) {
-                                share.finishArchiving(offset, offset);
-                            }
-                        }
-                    }
+        LetterMark mark = written.letterMark();
+        PartitionKey marked = markedPartition();
+        Set<String> missing = new HashSet<>();
+        offsets(due).forEach(offset -> missing.add(String.valueOf(offset)));
+        DeadLetterRecords records = records();
+        return outbox.search(
+                        marked == null ? topic.partition(to) : marked,
+                        mark == null || marked == null ? 0 : mark.offset(),
+                        letters -> {
+                            missing.removeAll(records.offsetsIn(letters));
+                            return missing.isEmpty();
+                        })
+                .map(searched -> {
+                    offsets(due)
+                            .filter(offset -> !missing.contains(String.valueOf(offset)))
+                            .forEach(offset -> share.finishArchiving(offset, offset));
                     mayHaveLetters = false;
                     return null;
                 });
+    }
+
+    private static LongStream offsets(List<DeadLetterRange> ranges) {
+        return ranges.stream().flatMapToLong(range -> LongStream.rangeClosed(range.first(), range.last()));
+    }
+
+    /** Returns the partition of the saved mark, or null if there is no mark or its topic is gone. */
+    private @Nullable PartitionKey markedPartition() {
+        LetterMark mark = written.letterMark();
+        return mark == null
+                ? null
+                : services.metadata()
+                        .image()
+                        .topic(mark.topicId())
+                        .map(it -> PartitionKey.of(it, mark.partition()))
+                        .orElse(null);
+    }
+
+    /** Gives up on the batch in flight, which may have been written. */
+    private void abandonBatch() {
+        outbox.reset();
+        batch = null;
+        mayHaveLetters = true;
     }
 
     private DeadLetterRecords records() {
@@ -198,9 +234,32 @@ final class DeadLetters {
 
     private Future<Void> round(TopicImage to, List<DeadLetterRange> due) {
         Batch open = batch;
-        if (open != null && open.to.equals(topic.partition(to))) {
+        if (open == null) {
+            return outbox.reserve(topic.partition(to)).compose(slot -> markAndWrite(slot, due));
+        }
+        if (open.slot.target().equals(topic.partition(to))) {
             return write(open);
         }
+        abandonBatch();
+        return Future.succeededFuture();
+    }
+
+    /** An earlier mark in the same partition covers the slot too, so only a new partition must wait for the save. */
+    private Future<Void> markAndWrite(Outbox.Slot slot, List<DeadLetterRange> due) {
+        if (ended) {
+            return Future.succeededFuture();
+        }
+        LetterMark mark = new LetterMark(slot.target().topicId(), slot.target().partition(), slot.fromOffset());
+        share.markLetters(mark);
+        if (slot.target().equals(markedPartition())) {
+            onChange.run();
+            return readAndWrite(slot, due);
+        }
+        unsavedMark = share.givenUp(written).isEmpty() || mark.equals(written.letterMark()) ? null : mark;
+        return Future.succeededFuture();
+    }
+
+    private Future<Void> readAndWrite(Outbox.Slot slot, List<DeadLetterRange> due) {
         long from = due.get(0).first();
         Read read = new Read(
                 Isolation.READ_UNCOMMITTED,
@@ -228,7 +287,7 @@ final class DeadLetters {
                             .executeBlocking(() -> records.letters(found, due, atOnce), false)
                             .onComplete(any -> found.records().release())
                             .compose(letters -> {
-                                Batch next = new Batch(topic.partition(to), letters.records(), due, letters.upTo());
+                                Batch next = new Batch(slot, letters.records(), due, letters.upTo());
                                 if (next.letters.isEmpty()) {
                                     // Compaction has removed the records.
                                     finishArchiving(next);
@@ -241,45 +300,24 @@ final class DeadLetters {
     }
 
     private Future<Void> write(Batch open) {
-        if (producerId == NO_PRODUCER_ID) {
-            return services.deadLetters().producerIds().get().compose(id -> {
-                producerId = id;
-                sequence = 0;
-                return write(open);
-            });
-        }
-        MemoryRecords records = MemoryRecords.withIdempotentRecords(
-                Compression.NONE, producerId, PRODUCER_EPOCH, sequence, open.letters.toArray(SimpleRecord[]::new));
-        Append append = new Append(
-                Append.Origin.GATEWAY,
-                ACKS_ALL,
-                SteadyClock.nowMs() + TIMEOUT_MS,
-                List.of(new Append.Part(open.to, -1, records.buffer())));
-        return services.deadLetters()
-                .log()
-                .ask(open.to, append, Optional.of(leadership))
-                .compose(reply -> afterWrite(open, reply.results().get(0)));
+        // The partition may have been loaded again in the same epoch, which no claim fences.
+        return ended
+                ? Future.succeededFuture()
+                : outbox.write(open.slot, open.letters).compose(result -> afterWrite(open, result));
     }
 
     private Future<Void> afterWrite(Batch open, Append.Result result) {
-        switch (result.error()) {
-            case NONE -> {
-                sequence += open.letters.size();
-                maxLetters = MAX_LETTERS;
-                batch = null;
-                finishArchiving(open);
-                return Future.succeededFuture();
-            }
-            case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> {
-                return shrink(open);
-            }
-            case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH -> {
-                // The topic was truncated, or has expired the producer's state.
-                producerId = NO_PRODUCER_ID;
-                batch = null;
-                mayHaveLetters = true;
-            }
-            default -> {}
+        if (result.error() == Errors.NONE) {
+            maxLetters = MAX_LETTERS;
+            batch = null;
+            finishArchiving(open);
+            return Future.succeededFuture();
+        }
+        if (Outbox.isTooLarge(result.error())) {
+            return shrink(open);
+        }
+        if (Outbox.isSlotLost(result.error())) {
+            abandonBatch();
         }
         return Future.failedFuture(result.message() == null ? result.error().message() : result.message());
     }
@@ -314,7 +352,7 @@ final class DeadLetters {
                 "group={} {}: a dead letter exceeds its topic's max.message.bytes, and is written without its value",
                 key.groupId(),
                 partition.topicPartition());
-        Batch less = new Batch(open.to, List.of(DeadLetterRecords.withoutValue(letter)), open.due, open.upTo);
+        Batch less = new Batch(open.slot, List.of(DeadLetterRecords.withoutValue(letter)), open.due, open.upTo);
         batch = less;
         return write(less);
     }

@@ -10,6 +10,7 @@ import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
 import io.tailrace.protocol.record.BatchLayout;
+import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -40,12 +41,12 @@ final class UnreadableBatchTest {
         ByteBuffer written = MemoryRecords.withRecords(
                         Compression.NONE, created.records().toArray(SimpleRecord[]::new))
                 .buffer();
-        assertThat(letters.offsetsIn(read(written))).containsOnly("1", "2");
+        assertThat(letters.offsetsIn(new RecordBatchView().at(written, 0))).containsOnly("1", "2");
     }
 
     @Test
     void itHoldsNoDeadLetters() {
-        assertThat(letters.offsetsIn(read(batch()))).isEmpty();
+        assertThat(letters.offsetsIn(new RecordBatchView().at(batch(), 0))).isEmpty();
     }
 
     @Test

@@ -35,6 +35,7 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.eventbus.MessageConsumer;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -67,6 +68,7 @@ public final class NodeCallVerticle extends VerticleBase {
     private final NodeCalls calls;
     private final MetadataView metadata;
     private final Map<ReadGate, ReadAt> waiting = new LinkedHashMap<>();
+    private final Map<Future<?>, Write> claimedWrites = new LinkedHashMap<>();
     private final PendingAnswers pending = new PendingAnswers();
     private @Nullable MessageConsumer<?> consumer;
 
@@ -188,9 +190,23 @@ public final class NodeCallVerticle extends VerticleBase {
         }
         Isolation isolation = call.sender().isPresent() ? Isolation.LOG_END : Isolation.READ_COMMITTED;
         ListOffsets.Part part = new ListOffsets.Part(call.partition(), ANY_EPOCH, call.timestamp());
-        return bus.ask(bus.shardOf(call.partition()), new ListOffsets(isolation, List.of(part)))
+        return earlierWrites(call)
+                .transform(any -> bus.ask(bus.shardOf(call.partition()), new ListOffsets(isolation, List.of(part))))
                 .map(reply -> reply.results().get(0))
                 .map(result -> new Located(result.error(), result.timestamp(), result.offset(), result.leaderEpoch()));
+    }
+
+    /** A write that has passed the check may still wait in its shard, where a look-up would overtake it. */
+    private Future<?> earlierWrites(Locate call) {
+        List<Future<?>> earlier = new ArrayList<>();
+        call.sender()
+                .ifPresent(sender -> claimedWrites.forEach((reply, write) -> {
+                    if (write.partition().equals(call.partition())
+                            && write.sender().orElseThrow().partition().equals(sender.partition())) {
+                        earlier.add(reply);
+                    }
+                }));
+        return earlier.isEmpty() ? Future.succeededFuture() : Future.join(earlier);
     }
 
     private Future<Written> write(Write call) {
@@ -203,8 +219,12 @@ public final class NodeCallVerticle extends VerticleBase {
                 ACKS_ALL,
                 SteadyClock.nowMs() + call.waitMs(),
                 List.of(new Append.Part(call.partition(), ANY_EPOCH, call.batch())));
-        return bus.ask(bus.shardOf(call.partition()), append)
-                .map(reply -> reply.results().get(0))
+        Future<Append.Reply> appended = bus.ask(bus.shardOf(call.partition()), append);
+        if (call.sender().isPresent()) {
+            claimedWrites.put(appended, call);
+            appended.onComplete(any -> claimedWrites.remove(appended));
+        }
+        return appended.map(reply -> reply.results().get(0))
                 .map(result -> new Written(
                         result.error(), result.baseOffset(), result.message() == null ? "" : result.message()));
     }

@@ -20,6 +20,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.ReplyException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,15 +53,32 @@ final class NodeCallVerticleTest {
     private final Bus bus = new Bus(vertx, 1, 1);
     private final NodeCalls calls = new NodeCalls(vertx, metadata);
 
+    /** Appends that wait, as under back-pressure, until a look-up of the committed end. */
+    private final List<Call<?>> held = new ArrayList<>();
+
+    private volatile boolean holdsAppends;
+    private long logEnd = LOG_END;
+
     @BeforeEach
     void start() {
 
         Call.Replies replies = new Call.Replies();
         bus.serveLog(0, call -> {
+                    if (call.request() instanceof Append && holdsAppends) {
+                        held.add(call);
+                        return;
+                    }
+                    if (call.request() instanceof ListOffsets list && list.isolation() == Isolation.READ_COMMITTED) {
+                        held.forEach(append -> replies.reply(
+                                append,
+                                new Append.Reply(
+                                        List.of(new Append.Result(Errors.NONE, logEnd++, -1, 0, List.of(), null)))));
+                        held.clear();
+                    }
                     replies.reply(
                             call,
                             call.request() instanceof ListOffsets list
-                                    ? end(list.isolation() == Isolation.LOG_END ? LOG_END : COMMITTED)
+                                    ? end(list.isolation() == Isolation.LOG_END ? logEnd : COMMITTED)
                                     : new Append.Reply(
                                             List.of(new Append.Result(Errors.NONE, LOG_END, -1, 0, List.of(), null))));
                     replies.flush();
@@ -123,5 +141,16 @@ final class NodeCallVerticleTest {
     void showsUncommittedRecordsOnlyToALeader() {
         assertThat(locate(sender(0)).offset()).isEqualTo(LOG_END);
         assertThat(locate(Optional.empty()).offset()).isEqualTo(COMMITTED);
+    }
+
+    @Test
+    void aLeadersLookupDoesNotOvertakeAWriteThatWaitsInTheShard() {
+        holdsAppends = true;
+        Future<?> written = calls.ask(1, new NodeCall.Write(LETTERS, ByteBuffer.allocate(1), 1_000, sender(0)), 60_000);
+        Future<?> located = calls.ask(1, new NodeCall.Locate(LETTERS, -1, sender(0)), 60_000);
+        locate(Optional.empty());
+
+        written.await();
+        assertThat(((NodeCall.Located) located.await()).offset()).isEqualTo(LOG_END + 1);
     }
 }

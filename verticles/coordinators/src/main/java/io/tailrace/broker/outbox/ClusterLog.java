@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.tailrace.broker.share;
+package io.tailrace.broker.outbox;
 
 import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.LogRequest;
