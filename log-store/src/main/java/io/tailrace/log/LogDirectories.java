@@ -57,7 +57,7 @@ public final class LogDirectories {
 
     /** The directories that other parts of the node, or the file system, keep in a log directory. */
     private static final Set<String> OF_OTHER_PARTS =
-            Set.of("__cluster_metadata", "key-indexes", "lost+found", SetAside.FOLDER);
+            Set.of("__cluster_metadata", "key-indexes", "lost+found", "stores", SetAside.FOLDER);
 
     /**
      * A partition directory that was found at startup.

@@ -52,6 +52,8 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
         GATEWAY,
         /** The machine that orders the writes of a topic of durable streams. Its batches are validated like the gateway's. */
         STREAMS,
+        /** The leader of a view, which is its only writer. Its batches are validated like the gateway's. */
+        VIEW,
         /** A coordinator of this cluster: control batches and internal topics are allowed. */
         COORDINATOR,
         /**

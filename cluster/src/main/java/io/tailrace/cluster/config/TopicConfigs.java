@@ -25,6 +25,7 @@ import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.LogConfig.Superseding;
 import io.tailrace.log.TopicSettings;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -186,9 +187,56 @@ public final class TopicConfigs {
                         "With 2, the offsets of a new stream identify it, and the records of deleted and expired streams are removed.");
     }
 
+    private static ConfigSchema.Builder addViewKeys(ConfigSchema.Builder keys) {
+        return keys.defineInternal(
+                        ViewDefinition.SOURCE,
+                        STRING,
+                        null,
+                        null,
+                        "Makes a new topic a read-only view of the topic with this name. It cannot change.")
+                .defineInternal(
+                        ViewDefinition.COLUMNS,
+                        LIST,
+                        List.of(),
+                        null,
+                        "The columns that a view copies from each row of its source. They cannot change.")
+                .defineInternal(
+                        ViewDefinition.BY,
+                        STRING,
+                        null,
+                        null,
+                        "The column with the tenant of a view's row, which begins its key. It cannot change.")
+                .defineInternal(
+                        ViewDefinition.INDEXES,
+                        LIST,
+                        List.of(),
+                        null,
+                        "The columns by which a view keeps the rows of each tenant sorted.")
+                .defineInternal(
+                        ViewDefinition.CLAIM,
+                        STRING,
+                        null,
+                        null,
+                        "The claim of an OIDC token that names the tenants whose rows it may read at the gateway.")
+                .defineInternal(
+                        ViewDefinition.GROUP, STRING, null, null, "The group that a token needs besides view.claim.")
+                .defineInternal(
+                        ViewDefinition.ACCEPT_INCOMPLETE,
+                        BOOLEAN,
+                        false,
+                        null,
+                        "Whether a view is built although its source has lost its first records.")
+                .defineInternal(
+                        ViewDefinition.SKIP,
+                        LIST,
+                        List.of(),
+                        null,
+                        "The places in the source, as partition:offset, at which a halted view continues.");
+    }
+
     private static ConfigSchema schema() {
         ConfigDef keys = NumberFormat.addTo(ValueFormat.addTo(SchemaSettings.addTo(TopicSettings.definition())));
-        return addStreamKeys(addReplicaKeys(ConfigSchema.builder(keys)))
+        return addStreamKeys(addViewKeys(addReplicaKeys(ConfigSchema.builder(keys))))
                 .define(
                         ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG,
                         BOOLEAN,

@@ -134,6 +134,9 @@ final class ConfigAlterations {
                 }
             }
         }
+        if (target.kind() == ConfigTarget.Kind.TOPIC) {
+            ViewChecks.addDefaults(after);
+        }
         Set<String> asked = alteration.changes().stream().map(ConfigChange::key).collect(Collectors.toSet());
         Outcome allowed = checks.check(target, after, draft.image());
         return allowed.isOk() ? draft.emit(difference(target, before, after, asked)) : allowed;

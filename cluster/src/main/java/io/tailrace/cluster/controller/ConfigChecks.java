@@ -40,6 +40,10 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
                 return Outcome.refused(Errors.INVALID_CONFIG, key + " needs release 0.7.0 on all nodes.");
             }
         }
+        Optional<String> view = ViewChecks.defect(target.name(), overrides, image);
+        if (view.isPresent()) {
+            return Outcome.refused(Errors.INVALID_CONFIG, view.get());
+        }
         Outcome racks = checkLeaderRacks(target, overrides, image);
         if (!racks.isOk()) {
             return racks;

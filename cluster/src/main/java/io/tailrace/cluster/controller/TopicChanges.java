@@ -19,6 +19,7 @@ import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -125,6 +126,10 @@ final class TopicChanges {
         }
         if (SystemTopics.isProtected(topic)) {
             return Outcome.refused(Errors.POLICY_VIOLATION, SystemTopics.refusal(topic.name()));
+        }
+        if (ViewDefinition.isView(topic.configs())) {
+            return Outcome.refused(
+                    Errors.INVALID_PARTITIONS, "Topic '" + topic.name() + "' is a view, which has one partition.");
         }
         if (StreamTopics.isEnabled(topic.configs())) {
             return Outcome.refused(

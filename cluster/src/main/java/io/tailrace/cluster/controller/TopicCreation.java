@@ -17,6 +17,7 @@ import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -91,6 +92,11 @@ final class TopicCreation {
             }
             configs.put(entry.getKey(), entry.getValue().get());
         }
+        if (ViewDefinition.isView(configs)
+                && Math.max(topic.partitions(), topic.assignment().size()) > 1) {
+            return refused(topic, Errors.INVALID_PARTITIONS, "A view has one partition.");
+        }
+        ViewChecks.addDefaults(configs);
         Outcome allowed = checks.check(ConfigTarget.topic(topic.name()), configs, draft.image());
         if (!allowed.isOk()) {
             return CreatedTopic.refused(topic.name(), allowed);
@@ -174,7 +180,10 @@ final class TopicCreation {
     }
 
     private Assignment placed(NewTopic topic, Uuid id, int replicasLeft, LeaderRacks racks, ClusterImage image) {
-        int count = topic.partitions() == -1 ? config.topics().partitions() : topic.partitions();
+        int usual = topic.configs().containsKey(ViewDefinition.SOURCE)
+                ? 1
+                : config.topics().partitions();
+        int count = topic.partitions() == -1 ? usual : topic.partitions();
         int factor = topic.replicationFactor() == -1 ? defaultFactor(image) : topic.replicationFactor();
         if ((long) count * factor > replicasLeft) {
             return Assignment.refused(tooMany());

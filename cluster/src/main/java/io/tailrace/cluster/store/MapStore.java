@@ -9,10 +9,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A store on the heap, for models and the simulation. Each write copies it. */
+/** A store on the heap, for models and the simulation. Each write copies it. Only its snapshots are thread-safe. */
 public final class MapStore implements SortedStore {
 
-    private volatile NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
+    private NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
 
     /** Returns an independent store with the same entries. */
     public MapStore copy() {

@@ -8,8 +8,10 @@ import io.tailrace.broker.backup.BackupCall.FoundOffsets;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,8 +31,8 @@ import org.apache.kafka.common.internals.Topic;
  *   <li>The log start offsets are read. So if an application deletes records after committing their offsets, the cut
  *       has the records or the commit.
  *   <li>Transaction coordinators finish the markers that they have begun, and hold back all others.
- *   <li>The end offsets of the topics that store group offsets are read.
- *   <li>The end offsets of all other topics are read. They are read later, so no group offset lies beyond them.
+ *   <li>The end offsets of views, and of the topics that store group offsets, are read.
+ *   <li>The end offsets of all other topics are read. They are read later, so no view or group offset is ahead of them.
  *   <li>The end offset of the registry's topic is read last, so that each record has its schema.
  *   <li>The markers are released. The cut is valid if no leader has changed.
  * </ol>
@@ -83,7 +85,8 @@ final class ClusterCutter {
             askCoordinators(first, new BackupCall.HoldMarkers(hold, acceptsPartial));
             ends = offsets(first, led(first, POSITIONS), HIGH_WATERMARK);
             image = images.get();
-            ends.putAll(offsets(image, led(image, RECORDS), HIGH_WATERMARK));
+            ends.putAll(offsets(image, led(image, views(image)), HIGH_WATERMARK));
+            ends.putAll(offsets(image, led(image, RECORDS.and(views(image).negate())), HIGH_WATERMARK));
             ends.putAll(offsets(image, led(first, SCHEMAS), HIGH_WATERMARK));
         } catch (IOException | RuntimeException failed) {
             nodes.ask(release, TIMEOUT_MS);
@@ -106,6 +109,10 @@ final class ClusterCutter {
                         it.leader(), it.leaderEpoch(), starts.getOrDefault(key, 0L), requireNonNull(ends.get(key)))));
         leftOut.keySet().removeIf(key -> image.topic(key.topicId()).isEmpty());
         return new ClusterCut(image, bounds, leftOut, isPartial(first));
+    }
+
+    private static Predicate<String> views(ClusterImage image) {
+        return topic -> ViewDefinition.isView(image.configs(ConfigTarget.topic(topic)));
     }
 
     private static int internalPartitions(ClusterImage image) {

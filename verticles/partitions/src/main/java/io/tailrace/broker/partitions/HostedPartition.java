@@ -17,6 +17,7 @@ import io.tailrace.cluster.replication.HighWatermark;
 import io.tailrace.cluster.replication.LeaderReplica;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.protocol.Errors;
@@ -75,6 +76,7 @@ final class HostedPartition implements Coverage.Placement {
     private boolean hasNewLog;
     private boolean mirrored;
     private boolean hasStreams;
+    private final boolean isView;
     private boolean wasInSync;
 
     private final int nodeId;
@@ -113,6 +115,7 @@ final class HostedPartition implements Coverage.Placement {
         this.topic = topic;
         this.mirrored = ImportState.follows(topic);
         this.hasStreams = StreamTopics.isEnabled(topic.configs());
+        this.isView = ViewDefinition.isView(topic.configs());
         this.nodeId = nodeId;
         this.corruption = recopying ? Corruption.RECOPYING : Corruption.NONE;
         // Only committed records are deleted, but removed segments may have held others.
@@ -272,6 +275,10 @@ final class HostedPartition implements Coverage.Placement {
     /** Returns true if the topic's keys are durable streams; see {@link StreamTopics}. */
     boolean hasStreams() {
         return hasStreams;
+    }
+
+    boolean isView() {
+        return isView;
     }
 
     /** Returns true if the partition mirrors another cluster; see {@link MirroredLogs}. */

@@ -41,6 +41,9 @@ final class LeaderHost {
             Errors.INVALID_RECORD,
             "The topic has " + StreamTopics.KEY + "=true, so it accepts only appends to its streams.");
 
+    private static final Append.Result READ_ONLY = Append.Result.refused(
+            Errors.INVALID_RECORD, "The topic is a view, which is read-only. Write to its source.");
+
     private static final short ACKS_ALL = -1;
 
     /** The interval at which a waiting append checks the node's lease. */
@@ -201,9 +204,9 @@ final class LeaderHost {
                 return;
             }
         }
-        if (partition.hasStreams()
+        if ((partition.hasStreams() || partition.isView())
                 && (request.origin() == Append.Origin.CLIENT || request.origin() == Append.Origin.GATEWAY)) {
-            refuse(ticket, ONLY_STREAMS, nowMs);
+            refuse(ticket, partition.isView() ? READ_ONLY : ONLY_STREAMS, nowMs);
             return;
         }
         int bytes = part.records().remaining();
@@ -280,7 +283,7 @@ final class LeaderHost {
     private static AppendOrigin origin(Append request) {
         return switch (request.origin()) {
             case CLIENT -> AppendOrigin.CLIENT;
-            case GATEWAY, STREAMS -> AppendOrigin.GATEWAY;
+            case GATEWAY, STREAMS, VIEW -> AppendOrigin.GATEWAY;
             case COORDINATOR -> AppendOrigin.COORDINATOR;
             case MIRROR -> AppendOrigin.REPLICATION;
         };

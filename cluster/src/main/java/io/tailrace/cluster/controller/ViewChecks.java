@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import io.tailrace.cluster.config.NumberFormat;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.StreamTopics;
+import io.tailrace.cluster.metadata.SystemTopics;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.view.ViewDefinition;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.config.TopicConfig;
+
+/** Validates the configs of a view, whichever request, mirror or restore sets them. */
+final class ViewChecks {
+
+    private static final String ONE_DAY_MS = "86400000";
+
+    /** Holds a full batch, the largest row and its copy for a new key. */
+    private static final int MIN_BATCH_BYTES = 4 << 20;
+
+    /** They do not follow the node's defaults, so that a deleted row leaves the log in a known time. */
+    private static final Map<String, String> DEFAULTS = Map.of(
+            TopicConfig.CLEANUP_POLICY_CONFIG,
+            TopicConfig.CLEANUP_POLICY_COMPACT,
+            TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
+            "0",
+            TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG,
+            ONE_DAY_MS,
+            TopicConfig.SEGMENT_MS_CONFIG,
+            ONE_DAY_MS,
+            TopicConfig.DELETE_RETENTION_MS_CONFIG,
+            ONE_DAY_MS,
+            TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
+            Integer.toString(MIN_BATCH_BYTES));
+
+    private ViewChecks() {}
+
+    /** Adds the configs that a view has unless it names other values. */
+    static void addDefaults(Map<String, String> topicConfigs) {
+        if (ViewDefinition.isView(topicConfigs)) {
+            DEFAULTS.forEach(topicConfigs::putIfAbsent);
+        }
+    }
+
+    /** @param configs all that the topic would have after the change, with valid types */
+    static Optional<String> defect(String topic, Map<String, String> configs, ClusterImage image) {
+        ViewDefinition view;
+        try {
+            view = ViewDefinition.of(configs).orElse(null);
+        } catch (IllegalArgumentException invalid) {
+            return Optional.of(String.valueOf(invalid.getMessage()));
+        }
+        TopicImage existing = image.topics().get(topic);
+        ViewDefinition before =
+                existing == null ? null : ViewDefinition.of(existing.configs()).orElse(null);
+        if (before != null && (view == null || !view.hasSameRows(before))) {
+            return Optional.of(ViewDefinition.SOURCE + ", " + ViewDefinition.BY + " and " + ViewDefinition.COLUMNS
+                    + " cannot change, because the view has been derived with them. Create another view.");
+        }
+        if (view == null) {
+            return configs.keySet().stream()
+                    .filter(key -> key.startsWith(ViewDefinition.PREFIX))
+                    .findFirst()
+                    .map(key -> key + " applies only to a view, which is created with " + ViewDefinition.SOURCE + ".");
+        }
+        if (existing != null && before == null) {
+            return Optional.of(
+                    "The existing topic " + topic + " cannot become a view. Create the view under a new name.");
+        }
+        return logDefect(configs)
+                .or(() -> before == null ? creationDefect(topic, view.source(), image) : Optional.empty());
+    }
+
+    private static Optional<String> creationDefect(String topic, String source, ClusterImage image) {
+        if (!ReleaseLevel.isReachedByAll(ReleaseLevel.V0_7, image)) {
+            return Optional.of("Views need release 0.7.0 on all nodes.");
+        }
+        if (SystemTopics.contains(topic) || SystemTopics.contains(source)) {
+            return Optional.of("An internal topic can be neither a view nor its source.");
+        }
+        if (source.equals(topic) || ViewDefinition.isView(image.configs(ConfigTarget.topic(source)))) {
+            return Optional.of(ViewDefinition.SOURCE + " must not name a view.");
+        }
+        return TopicNames.defect(source).map(defect -> ViewDefinition.SOURCE + " is invalid: " + defect);
+    }
+
+    private static Optional<String> logDefect(Map<String, String> configs) {
+        if (!configs.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
+                .trim()
+                .equals(TopicConfig.CLEANUP_POLICY_COMPACT)) {
+            return Optional.of(
+                    "A view needs cleanup.policy=compact, because it keeps each row until its source deletes it.");
+        }
+        if (Integer.parseInt(configs.getOrDefault(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, "0")
+                        .trim())
+                < MIN_BATCH_BYTES) {
+            return Optional.of("A view needs a max.message.bytes of at least " + MIN_BATCH_BYTES + ".");
+        }
+        if (configs.containsKey(NumberFormat.OF_KEYS.name()) || configs.containsKey(NumberFormat.OF_VALUES.name())) {
+            return Optional.of("The records of a view are text and JSON. Set a number format on its source.");
+        }
+        return StreamTopics.isEnabled(configs)
+                ? Optional.of("A view cannot have " + StreamTopics.KEY + "=true.")
+                : Optional.empty();
+    }
+}
