@@ -9,8 +9,8 @@ import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.TableQuery;
+import io.tailrace.gateway.table.PageReader;
 import io.tailrace.gateway.table.TablePage;
-import io.tailrace.gateway.table.TableReader;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
@@ -70,15 +70,15 @@ public final class TableSubscription implements Delivery {
     }
 
     /** The reading of one view. Its late results are ignored once another has replaced it. */
-    private final class Reading implements TableReader.Listener {
+    private final class Reading implements PageReader.Listener {
         private final View view;
-        private final TableReader reader;
-        private TableReader.Bookmark bookmark;
+        private final PageReader reader;
+        private PageReader.Bookmark bookmark;
         private boolean isWaiting;
 
         Reading(View view, String token) {
             this.view = view;
-            this.bookmark = new TableReader.Bookmark(token);
+            this.bookmark = new PageReader.Bookmark(token);
             this.reader = loop.tables().open(params.topic.id(), params.partitions, view, params.query, this);
         }
 
@@ -88,7 +88,7 @@ public final class TableSubscription implements Delivery {
                 isWaiting = false;
                 // A page that finds the socket full is dropped, and made again later.
                 if (hasRoom()) {
-                    bookmark = new TableReader.Bookmark(page);
+                    bookmark = new PageReader.Bookmark(page);
                     deliver(page);
                 }
             });

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.table;
 
 import io.tailrace.gateway.batch.KeyIndex;
+import io.tailrace.gateway.filter.Rank;
 import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.TableQuery;
@@ -66,7 +67,9 @@ final class Matches {
                 .sorted(Comparator.comparing(it -> it.text().array(), Arrays::compareUnsigned))
                 .toList();
         this.probes = table.isFiltered() ? List.of() : table.fieldHashes().acquire(view);
-        this.window = query.hasLimit() && query.limit() > 0 ? new Window(query.limit(), rows, this::report) : null;
+        this.window = query.hasLimit() && query.limit() > 0
+                ? new Window(query.limit(), rows::chargeWindow, this::report)
+                : null;
         TypeCheck check = table.isFiltered() ? table.types() : new TypeCheck(view);
         this.types = check.hasPassed() ? null : check;
         this.isPassing = types != null || needsAllRows();
@@ -154,6 +157,7 @@ final class Matches {
     boolean settle() {
         if (!isPassing && window != null && !window.settle()) {
             window.reopen();
+            window.doubleSpares();
             beginPass();
         }
         return !isPassing;

@@ -4,13 +4,22 @@ package io.tailrace.gateway.table;
 import io.tailrace.gateway.session.Credit;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The pages that were made last, so that clients at the same point of a table share their encoding and their bytes. */
 final class PageCache {
     private static final int OVERHEAD_BYTES = 512;
 
-    private record Key(long selection, long lastChange, Cursor.Status status, Cursor cursor, Credit.Grant limit) {}
+    record Key(long selection, long lastChange, Cursor.Status status, Cursor cursor, Credit.Grant limit) {
+        Key {
+            // Rounding lets clients with similar credit share their pages.
+            limit = new Credit.Grant(Integer.highestOneBit(limit.records()), Integer.highestOneBit(limit.bytes()));
+        }
+    }
 
     private final SequencedMap<Key, TablePage> pages = new LinkedHashMap<>();
     private final long maxBytes;
@@ -21,13 +30,19 @@ final class PageCache {
     }
 
     TablePage get(Selection selection, Cursor cursor, Credit.Grant credit) {
-        // Rounding lets clients with similar credit share their pages.
-        Credit.Grant limit =
-                new Credit.Grant(Integer.highestOneBit(credit.records()), Integer.highestOneBit(credit.bytes()));
-        Key key = new Key(selection.id, selection.changes.last(), selection.status(), cursor, limit);
-        TablePage page = pages.get(key);
-        if (page == null) {
-            page = selection.page(cursor, limit);
+        Key key = new Key(selection.id, selection.changes.last(), selection.status(), cursor, credit);
+        return Objects.requireNonNull(get(key, () -> Optional.of(selection.page(cursor, key.limit))));
+    }
+
+    /** Returns null if the page is missing, and the writer cannot make it yet. */
+    @Nullable
+    TablePage get(Key key, Supplier<Optional<TablePage>> writer) {
+        TablePage known = pages.get(key);
+        if (known != null) {
+            return known;
+        }
+        TablePage page = writer.get().orElse(null);
+        if (page != null) {
             pages.put(key, page);
             heapBytes += heapBytes(key, page);
             while (heapBytes > maxBytes) {

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.table;
 
 import io.tailrace.gateway.chunk.RowsWriter;
+import io.tailrace.gateway.filter.Rank;
 import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.TableQuery;
@@ -203,7 +204,7 @@ final class Selection {
         out.add(current.partition, table.rows().parse(current));
         if (query.isOrdered()) {
             Rank rank = shown == null ? matches.rank(current) : shown;
-            presentFields = Math.max(0, presentFields) | rank.presentFields;
+            presentFields = Math.max(0, presentFields) | rank.presentFields();
             out.rank(rank.text());
         }
     }

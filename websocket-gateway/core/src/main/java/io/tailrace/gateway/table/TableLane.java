@@ -95,7 +95,7 @@ final class TableLane {
         });
     }
 
-    TableReader open(Uuid topicId, Partitions partitions, View view, TableQuery query, TableReader.Listener listener) {
+    TableReader open(Uuid topicId, Partitions partitions, View view, TableQuery query, PageReader.Listener listener) {
         TableReader reader = new TableReader(this, topicId, partitions, view, query, listener);
         wasUsed = true;
         execute(() -> place(reader));
@@ -346,19 +346,11 @@ final class TableLane {
             evict(victim);
         }
         chargeGateway();
-        // Acting at half of the limit leaves room for the changes of readers that keep up.
-        if (memory.changeBytes > memory.maxChangeBytes / 2) {
+        if (memory.areChangesOverLimit()) {
             hosts.values().forEach(TableHost::trimChanges);
-            List<Changes> largestFirst = hosts.values().stream()
+            memory.shrink(hosts.values().stream()
                     .flatMap(host -> host.table().selections().stream())
-                    .map(selection -> selection.changes)
-                    .sorted(Comparator.comparingLong(Changes::heapBytes).reversed())
-                    .toList();
-            for (Changes changes : largestFirst) {
-                if (memory.changeBytes > memory.maxChangeBytes / 3) {
-                    changes.forgetOlderHalf();
-                }
-            }
+                    .map(selection -> selection.changes));
         }
     }
 

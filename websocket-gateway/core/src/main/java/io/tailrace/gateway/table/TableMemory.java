@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import java.util.Comparator;
+import java.util.stream.Stream;
+
 /** The heap that the tables of one lane use. All lanes share the limit for rows, and each has a part of the other limits. */
 final class TableMemory {
     final long maxRowBytes;
@@ -37,6 +40,22 @@ final class TableMemory {
     /** Returns true if no window may grow, not even until the lane enforces its limits. */
     boolean areWindowsFull() {
         return windowBytes > maxRowBytes / 2;
+    }
+
+    /** Acting at half of the limit leaves room for the changes of readers that keep up. */
+    boolean areChangesOverLimit() {
+        return changeBytes > maxChangeBytes / 2;
+    }
+
+    /** Frees the changes that the slowest readers still need, so that those get a new snapshot. */
+    void shrink(Stream<Changes> all) {
+        for (Changes changes : all.sorted(
+                        Comparator.comparingLong(Changes::heapBytes).reversed())
+                .toList()) {
+            if (changeBytes > maxChangeBytes / 3) {
+                changes.forgetOlderHalf();
+            }
+        }
     }
 
     long usedBytes() {

@@ -1,58 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
-import io.tailrace.gateway.chunk.RowsWriter;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.filter.View;
-import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * One client's access to a table. The client asks for one page at a time, so nothing is queued for it. Any thread may call
- * the public methods and {@link #reportPartial}; the state belongs to its {@link TableLane}.
- */
-public final class TableReader {
+/** Reads a table whose rows are on the heap. Its state belongs to its {@link TableLane}. */
+final class TableReader extends PageReader {
     private static final Logger LOG = LoggerFactory.getLogger(TableReader.class);
     private static final long RETRY_MS = 1_000;
 
-    /** Receives the results on the threads of the tables. */
-    public interface Listener {
-        void onPage(TablePage page);
-
-        /** Reports that the table has ended for this reader. */
-        void onError(ErrorCode code, String text);
-    }
-
-    /** The point after a page, without the page's bytes. */
-    public static final class Bookmark {
-        private final Cursor cursor;
-
-        /** Marks the start for a client that has the rows of this token. Any other text gives a whole snapshot. */
-        public Bookmark(String token) {
-            this.cursor = new Cursor.Start(TableToken.parse(token));
-        }
-
-        public Bookmark(TablePage delivered) {
-            this.cursor = delivered.next;
-        }
-    }
-
-    private record Request(Cursor cursor, Credit.Grant limit) {}
-
     final Uuid topicId;
     final Partitions partitions;
-    final View view;
-    final TableQuery query;
 
     /** The ranges that this reader keeps in its table. */
     List<KeyRanges.KeyRange> ranges = List.of();
@@ -60,11 +28,8 @@ public final class TableReader {
     /** The last of the table's {@link Checks} that must end before the first page. It is set once the ranges are loaded. */
     long awaitedCheck = Long.MAX_VALUE;
 
-    /** The unanswered request. The thread that takes it out answers it. */
-    private final AtomicReference<@Nullable Request> request = new AtomicReference<>();
-
     private final TableLane lane;
-    private final Listener listener;
+
     private @Nullable TableHost host;
     private @Nullable Selection selection;
     private long passSinceMs = Long.MAX_VALUE;
@@ -74,17 +39,14 @@ public final class TableReader {
     private boolean isClosed;
 
     TableReader(TableLane lane, Uuid topicId, Partitions partitions, View view, TableQuery query, Listener listener) {
+        super(view, query, listener);
         this.lane = lane;
         this.topicId = topicId;
         this.partitions = partitions;
-        this.view = view;
-        this.query = query;
-        this.listener = listener;
     }
 
-    /** Asks for the next page, which comes as soon as there is one. A caller that discards it may ask again. */
-    public void request(Bookmark after, Credit.Grant limit) {
-        request.set(new Request(after.cursor, limit));
+    @Override
+    void onRequest() {
         lane.execute(() -> {
             if (!isScheduled) {
                 serve();
@@ -92,6 +54,7 @@ public final class TableReader {
         });
     }
 
+    @Override
     public void close() {
         lane.execute(() -> {
             if (!isClosed) {
@@ -135,7 +98,7 @@ public final class TableReader {
 
     /** Serves a waiting request in a task of its own, so that readers take turns with the reads of the log. */
     void wake() {
-        if (request.get() != null && !isScheduled) {
+        if (unanswered() != null && !isScheduled) {
             isScheduled = true;
             lane.execute(this::serve);
         }
@@ -166,7 +129,7 @@ public final class TableReader {
     /** The result is true if the request needs another turn. */
     private Future<Boolean> tryToServe() {
         TableHost serving = host;
-        Request asked = request.get();
+        Request asked = unanswered();
         if (serving == null || asked == null) {
             return Future.succeededFuture(false);
         }
@@ -198,30 +161,15 @@ public final class TableReader {
             return true;
         }
         passSinceMs = Long.MAX_VALUE;
-        if (asked.cursor instanceof Cursor.Round at
+        if (asked.cursor() instanceof Cursor.Round at
                 && at.isPartial()
                 && !serving.table().isPartial()) {
             serving.updatePartial(); // The watch may know of a lag that this lane has yet to notice.
         }
-        lastUnneeded = rows.lastUnneeded(asked.cursor);
-        if (!rows.isCurrent(asked.cursor)) {
-            answer(asked, lane.pages().get(rows, asked.cursor, asked.limit));
+        lastUnneeded = rows.lastUnneeded(asked.cursor());
+        if (!rows.isCurrent(asked.cursor())) {
+            answer(asked, lane.pages().get(rows, asked.cursor(), asked.limit()));
         }
         return false;
-    }
-
-    /** Tells a client that takes its rows for live that they may be old. */
-    void reportPartial() {
-        Request asked = request.get();
-        if (asked != null && asked.cursor instanceof Cursor.Round at && !at.isPartial()) {
-            RowsWriter none = new RowsWriter(view, asked.limit, query.isOrdered());
-            answer(asked, new TablePage(none, at.asPartial(), TableToken.NONE));
-        }
-    }
-
-    private void answer(Request asked, TablePage page) {
-        if (request.compareAndSet(asked, null)) {
-            listener.onPage(page);
-        }
     }
 }

@@ -66,8 +66,8 @@ public final class Tables {
     }
 
     /** Opens a table for a client. The view's filter must already be limited to the keys that the client may read. */
-    public TableReader open(
-            Uuid topicId, Partitions partitions, View view, TableQuery query, TableReader.Listener listener) {
+    public PageReader open(
+            Uuid topicId, Partitions partitions, View view, TableQuery query, PageReader.Listener listener) {
         int width = Math.min(lanes.size(), 1 + countReader(topicId, 1) / READERS_PER_LANE);
         int distance =
                 view.filter().restrictsKey() ? 1 + Math.floorMod(view.filter().hashCode(), width) : 0;

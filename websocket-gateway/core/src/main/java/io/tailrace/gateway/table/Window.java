@@ -1,30 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
-import java.util.Arrays;
-import java.util.NavigableMap;
-import java.util.NavigableSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import io.tailrace.gateway.filter.Rank;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first rows of a selection in its order. It keeps only their ranks, and those of some <i>spares</i> that follow them.
- * When the spares run out, its owner offers all matching rows again.
+ * The first rows of a selection in its order. It keeps only their ranks, and those of some <i>spares</i> that follow them. When
+ * the spares run out, its owner offers all matching rows again.
  */
 final class Window {
-    /** A rank, the header of its array, and its entries in two trees. */
-    private static final int RANK_BYTES = 128;
+
+    /** The header and padding of a rank's array, and its places in two lists. */
+    private static final int RANK_BYTES = 36;
 
     private static final int MAX_SPARES = 4096;
 
     private final int limit;
-    private final Rows rows;
+    private final LongConsumer onCharge;
     private final Consumer<byte[]> onChange;
-    private final NavigableMap<byte[], Rank> byKey = new TreeMap<>(Arrays::compareUnsigned);
-    private final NavigableSet<Rank> shown = new TreeSet<>();
-    private final NavigableSet<Rank> spares = new TreeSet<>();
+
+    // Sorted lists of packed ranks. Trees would more than double the heap of a window.
+    private final List<byte[]> byKey = new ArrayList<>();
+    private final List<byte[]> shown = new ArrayList<>();
+    private final List<byte[]> spares = new ArrayList<>();
 
     /** The window has every offered row before this rank; null if it has all of them. */
     private @Nullable Rank bound;
@@ -32,46 +35,77 @@ final class Window {
     private int maxSpares;
     private long heapBytes;
 
-    /** @param onChange receives the keys that enter or leave the shown rows, or change within them */
-    Window(int limit, Rows rows, Consumer<byte[]> onChange) {
+    /**
+     * @param onCharge receives each change of the {@link #heapBytes}
+     * @param onChange receives the keys that enter or leave the shown rows, or change within them
+     */
+    Window(int limit, LongConsumer onCharge, Consumer<byte[]> onChange) {
         this.limit = limit;
-        this.rows = rows;
+        this.onCharge = onCharge;
         this.onChange = onChange;
         this.maxSpares = 1 + limit / 4;
     }
 
     /** Adds a matching row, unless the window has its key. It is not shown before {@link #settle}. */
     void offer(Rank rank) {
-        if (isBeforeBound(rank) && byKey.putIfAbsent(rank.key, rank) == null) {
-            charge(RANK_BYTES + rank.valueBytes());
-            spares.add(rank);
-            if (byKey.size() > limit + maxSpares) {
-                Rank last = shown.isEmpty() || shown.last().compareTo(spares.last()) < 0 ? spares.last() : shown.last();
-                remove(last.key);
-                bound = last;
+        if (!isBeforeBound(rank.packed())) {
+            return;
+        }
+        int index = indexOf(rank.key());
+        if (index < 0) {
+            byKey.add(-index - 1, rank.packed());
+            insert(rank.packed(), spares);
+            charge(RANK_BYTES + rank.packed().length);
+            if (byKey.size() > capacity()) {
+                cutAt(new Rank(last()));
             }
         }
     }
 
-    private boolean isBeforeBound(Rank rank) {
-        return bound == null || rank.compareTo(bound) < 0;
+    /** Drops the rows from this rank on, because others among them may be missing. */
+    void cutAt(Rank rank) {
+        bound = isBeforeBound(rank.packed()) ? rank : bound;
+        while (!byKey.isEmpty() && !isBeforeBound(last())) {
+            remove(new Rank(last()).key());
+        }
+    }
+
+    private byte[] last() {
+        return spares.isEmpty() || (!shown.isEmpty() && Rank.compare(shown.getLast(), spares.getLast()) > 0)
+                ? shown.getLast()
+                : spares.getLast();
+    }
+
+    private boolean isBeforeBound(byte[] rank) {
+        return bound == null || Rank.compare(rank, bound.packed()) < 0;
+    }
+
+    private int indexOf(byte[] key) {
+        return Collections.binarySearch(byKey, key, Rank::compareKey);
+    }
+
+    private static void insert(byte[] rank, List<byte[]> ranks) {
+        ranks.add(-Collections.binarySearch(ranks, rank, Rank::compare) - 1, rank);
     }
 
     void remove(byte[] key) {
-        Rank rank = byKey.remove(key);
-        if (rank != null) {
-            charge(-RANK_BYTES - rank.valueBytes());
-            if (shown.remove(rank)) {
+        int index = indexOf(key);
+        if (index >= 0) {
+            byte[] rank = byKey.remove(index);
+            charge(-RANK_BYTES - rank.length);
+            int place = Collections.binarySearch(shown, rank, Rank::compare);
+            if (place >= 0) {
+                shown.remove(place);
                 onChange.accept(key);
             } else {
-                spares.remove(rank);
+                spares.remove(Collections.binarySearch(spares, rank, Rank::compare));
             }
         }
     }
 
     /** Shows the first of the offered rows. Returns false if a row that the window has dropped may be among them. */
     boolean settle() {
-        while (!spares.isEmpty() && (shown.size() < limit || spares.first().compareTo(shown.last()) < 0)) {
+        while (!spares.isEmpty() && (shown.size() < limit || Rank.compare(spares.getFirst(), shown.getLast()) < 0)) {
             move(spares.removeFirst(), shown);
             if (shown.size() > limit) {
                 move(shown.removeLast(), spares);
@@ -80,27 +114,44 @@ final class Window {
         return shown.size() == limit || bound == null;
     }
 
-    private void move(Rank rank, NavigableSet<Rank> to) {
-        to.add(rank);
-        onChange.accept(rank.key);
+    private void move(byte[] rank, List<byte[]> to) {
+        insert(rank, to);
+        onChange.accept(new Rank(rank).key());
     }
 
-    /** Prepares for all rows to be offered again. More spares make that rare for a queue, whose first rows keep leaving. */
+    /** Prepares for all rows to be offered again. */
     void reopen() {
         bound = null;
+    }
+
+    /** Makes {@link #reopen} rarer for a queue, whose first rows keep leaving. */
+    void doubleSpares() {
         maxSpares = Math.min(MAX_SPARES, 2 * maxSpares);
+    }
+
+    int capacity() {
+        return limit + maxSpares;
+    }
+
+    @Nullable
+    Rank bound() {
+        return bound;
     }
 
     /** Returns the rank of a shown row, and otherwise null. */
     @Nullable
     Rank shown(byte[] key) {
-        Rank rank = byKey.get(key);
-        return rank != null && !shown.isEmpty() && rank.compareTo(shown.last()) <= 0 ? rank : null;
+        int index = indexOf(key);
+        return index >= 0 && !shown.isEmpty() && Rank.compare(byKey.get(index), shown.getLast()) <= 0
+                ? new Rank(byKey.get(index))
+                : null;
     }
 
     /** Returns the keys of the shown rows and the spares in the order of keys, from the first or after this one. */
     Iterable<byte[]> keysAfter(byte @Nullable [] key) {
-        return key == null ? byKey.keySet() : byKey.tailMap(key, false).keySet();
+        int index = key == null ? -1 : indexOf(key);
+        List<byte[]> rest = byKey.subList(index < 0 ? -index - 1 : index + 1, byKey.size());
+        return () -> rest.stream().map(it -> new Rank(it).key()).iterator();
     }
 
     long heapBytes() {
@@ -116,6 +167,6 @@ final class Window {
 
     private void charge(long bytes) {
         heapBytes += bytes;
-        rows.chargeWindow(bytes);
+        onCharge.accept(bytes);
     }
 }

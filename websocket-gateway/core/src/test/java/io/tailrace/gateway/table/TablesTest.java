@@ -168,7 +168,7 @@ final class TablesTest {
         online.until("second");
 
         Client returning = new Client("{\"key\":\"k\"}");
-        returning.bookmark = new TableReader.Bookmark(token);
+        returning.bookmark = new PageReader.Bookmark(token);
 
         assertThat(returning.until("second").contains("reset")).isEqualTo(isCompacted);
     }
@@ -351,11 +351,11 @@ final class TablesTest {
         return text.replace('\'', '"');
     }
 
-    private final class Client implements TableReader.Listener {
+    private final class Client implements PageReader.Listener {
         private final BlockingQueue<String> results = new LinkedBlockingQueue<>();
-        private final TableReader reader;
+        private final PageReader reader;
         private final Semaphore afterError;
-        private volatile TableReader.Bookmark bookmark = new TableReader.Bookmark("");
+        private volatile PageReader.Bookmark bookmark = new PageReader.Bookmark("");
 
         /** @param filter further fields of the frame may follow it */
         Client(String filter) {
@@ -383,7 +383,7 @@ final class TablesTest {
 
         @Override
         public void onPage(TablePage page) {
-            bookmark = new TableReader.Bookmark(page);
+            bookmark = new PageReader.Bookmark(page);
             results.add(page.body().toString());
         }
 

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.filter;
+
+import io.tailrace.gateway.session.TableQuery.Order;
+import io.tailrace.gateway.value.Value;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.internals.ByteUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of a row in an order: its sort values, and then its key. Ranks compare as bytes, and so do their texts, so a
+ * client needs no comparison of values.
+ */
+public final class Rank {
+
+    /** Begins the value of a field, which a zero ends. In a descending order, the bytes after this one are inverted. */
+    public static final byte PRESENT = 1;
+
+    /** Stands for a field without a value. */
+    public static final byte ABSENT = 2;
+
+    private static final int FIELD_BITS = 4;
+
+    /**
+     * The values, the key, and an int with the length of the values and the {@link #presentFields}. No row's values are a proper
+     * prefix of another's.
+     */
+    private final byte[] packed;
+
+    /** @param packed the result of {@link #packed} */
+    public Rank(byte[] packed) {
+        this.packed = packed;
+    }
+
+    /** Throws if it needs a schema that the node lacks. */
+    public Rank(List<Order> orderBy, View view, byte[] key, Record record) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        int present = 0;
+        for (int i = 0; i < orderBy.size(); i++) {
+            byte[] value = sortKey(orderBy.get(i), view, key, record);
+            write(value, orderBy.get(i).isDescending(), out);
+            present |= value == null ? 0 : 1 << i;
+        }
+        this.packed = ByteBuffer.allocate(out.size() + key.length + Integer.BYTES)
+                .put(out.toByteArray())
+                .put(key)
+                .putInt(out.size() << FIELD_BITS | present)
+                .array();
+    }
+
+    /** Returns the bytes with which a rank begins if its first field is ascending, and has this value. */
+    public static byte[] startOf(Value value) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        write(value.sortKey(), false, out);
+        return out.toByteArray();
+    }
+
+    private static void write(byte @Nullable [] value, boolean isDescending, ByteArrayOutputStream out) {
+        out.write(value == null ? ABSENT : PRESENT);
+        if (value != null) {
+            writeTerminated(value, isDescending ? 0xff : 0, out);
+        }
+    }
+
+    private static byte @Nullable [] sortKey(Order order, View view, byte[] key, Record record) {
+        return switch (order.name()) {
+            case Order.KEY -> key;
+            case Order.TIMESTAMP ->
+                ByteBuffer.allocate(Long.BYTES)
+                        .putLong(record.timestamp() ^ Long.MIN_VALUE)
+                        .array();
+            default -> view.sortValue(record, order.field()).sortKey();
+        };
+    }
+
+    /** A zero ends the value. Within it, 0 and 1 become 1 1 and 1 2, which keeps the order. */
+    private static void writeTerminated(byte[] value, int inversion, ByteArrayOutputStream out) {
+        for (byte next : value) {
+            if (next == 0 || next == 1) {
+                out.write(1 ^ inversion);
+                out.write((next + 1) ^ inversion);
+            } else {
+                out.write(next ^ inversion);
+            }
+        }
+        out.write(inversion);
+    }
+
+    /** Returns the whole rank as one array, which takes half the heap of separate objects. The caller must not change it. */
+    public byte[] packed() {
+        return packed;
+    }
+
+    /** Compares two {@link #packed} ranks. */
+    public static int compare(byte[] one, byte[] other) {
+        return Arrays.compareUnsigned(one, 0, end(one), other, 0, end(other));
+    }
+
+    /** Compares the key of a {@link #packed} rank with another key. */
+    public static int compareKey(byte[] packed, byte[] key) {
+        return Arrays.compareUnsigned(packed, keyStart(packed), end(packed), key, 0, key.length);
+    }
+
+    /** Returns true if no rank that begins with these bytes comes before this one. */
+    public boolean isAtMost(byte[] start) {
+        return Arrays.compareUnsigned(packed, 0, end(packed), start, 0, start.length) <= 0;
+    }
+
+    private static int end(byte[] packed) {
+        return packed.length - Integer.BYTES;
+    }
+
+    private static int keyStart(byte[] packed) {
+        return ByteUtils.readIntBE(packed, end(packed)) >>> FIELD_BITS;
+    }
+
+    public byte[] key() {
+        return Arrays.copyOfRange(packed, keyStart(packed), end(packed));
+    }
+
+    /** Returns a bit for each field of the order in which the row has a value. */
+    public int presentFields() {
+        return packed[packed.length - 1] & ((1 << FIELD_BITS) - 1);
+    }
+
+    public String text() {
+        return HexFormat.of().formatHex(packed, 0, end(packed));
+    }
+}
