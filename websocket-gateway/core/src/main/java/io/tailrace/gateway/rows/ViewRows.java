@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.rows;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.store.StoreBatch;
+import io.tailrace.cluster.store.StoreReader;
+import io.tailrace.gateway.filter.View;
+import io.tailrace.protocol.view.ViewDefinition;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
+import org.apache.kafka.common.record.internal.DefaultRecord;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/** The rows in the store of a view. An entry has the key {@code r} and the row's key. Its value is an offset and a record of Kafka's format. */
+public final class ViewRows {
+
+    /** The entries that one step of {@link #maintain} handles. */
+    static final int STEP_ENTRIES = 4096;
+
+    static final int STEP_BYTES = 1 << 20;
+
+    private static final byte[] PREFIX = {'r'};
+
+    private ViewRows() {}
+
+    /** Applies the next records of a view, except for its reserved ones. */
+    public static void apply(TopicImage topic, List<Record> records, StoreBatch batch) {
+        List<ColumnIndex> indexes = IndexBuilder.written(batch.before(), definition(topic));
+        for (Record record : records) {
+            byte[] key = join(PREFIX, Utils.toArray(record.key()));
+            byte[] old = batch.get(key);
+            if (old != null) {
+                ReplacedRows.add(record.offset(), old, batch);
+            }
+            if (record.hasValue()) {
+                batch.put(key, encode(record));
+            } else if (old != null) {
+                batch.delete(key);
+            }
+            Record before = old == null ? null : decode(old);
+            Record after = record.hasValue() ? View.parsed(record) : null;
+            indexes.forEach(index -> index.update(before, after, batch));
+        }
+    }
+
+    /** Builds and drops indexes, and forgets replaced rows. Returns true if another step is due at once. */
+    public static boolean maintain(TopicImage topic, long offset, StoreBatch batch) {
+        return ReplacedRows.trim(batch)
+                || IndexBuilder.step(definition(topic), batch)
+                || ReplacedRows.tick(offset, batch);
+    }
+
+    private static ViewDefinition definition(TopicImage topic) {
+        return ViewDefinition.of(topic.configs()).orElseThrow();
+    }
+
+    /** Returns the JSON of a row. */
+    public static byte @Nullable [] get(StoreReader store, byte[] key) {
+        Record row = find(store, key);
+        return row == null ? null : Utils.toArray(row.value());
+    }
+
+    public static @Nullable Record find(StoreReader store, byte[] key) {
+        byte[] stored = store.get(join(PREFIX, key));
+        return stored == null ? null : decode(stored);
+    }
+
+    /** Visits the rows with a prefix, in the order of their keys. Returns false as soon as the visitor does. */
+    public static boolean scan(
+            StoreReader store, byte[] prefix, byte @Nullable [] afterKey, Predicate<Record> visitor) {
+        return scanEntries(
+                store,
+                join(PREFIX, prefix),
+                afterKey == null ? null : join(PREFIX, afterKey),
+                entry -> visitor.test(decode(entry.value())));
+    }
+
+    static boolean scanEntries(
+            StoreReader store, byte[] prefix, byte @Nullable [] after, Predicate<StoreReader.Cursor> visitor) {
+        byte[] from = after == null || Arrays.compareUnsigned(after, prefix) < 0
+                ? prefix
+                : Arrays.copyOf(after, after.length + 1);
+        byte[] until = StoreReader.endOf(prefix);
+        if (Arrays.compareUnsigned(from, until) < 0) {
+            try (StoreReader.Cursor entries = store.scan(from, until, false)) {
+                while (entries.next()) {
+                    if (!visitor.test(entries)) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return true;
+    }
+
+    /** Returns a record of the log as the store would return it. */
+    public static Record withoutHeaders(Record record) {
+        return record.headers().length == 0 ? record : decode(encode(record));
+    }
+
+    private static byte[] encode(Record record) {
+        int size = DefaultRecord.sizeInBytes(0, record.timestamp(), record.key(), record.value(), Record.EMPTY_HEADERS);
+        ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES + size).putLong(record.offset());
+        try (DataOutputStream out = new DataOutputStream(new ByteBufferOutputStream(bytes))) {
+            DefaultRecord.writeTo(out, 0, record.timestamp(), record.key(), record.value(), Record.EMPTY_HEADERS);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.array();
+    }
+
+    private static Record decode(byte[] stored) {
+        return decode(stored, ByteBuffer.wrap(stored).getLong());
+    }
+
+    static Record decode(byte[] stored, long offset) {
+        return View.parsed(DefaultRecord.readFrom(
+                ByteBuffer.wrap(stored).position(Long.BYTES), offset, 0, RecordBatch.NO_SEQUENCE, null));
+    }
+
+    static byte[] join(byte[] first, byte... second) {
+        byte[] both = Arrays.copyOf(first, first.length + second.length);
+        System.arraycopy(second, 0, both, first.length, second.length);
+        return both;
+    }
+}
