@@ -22,8 +22,8 @@ public final class BearerOfTokens implements AuthenticateCallbackHandler {
                 throw new UnsupportedCallbackException(callback);
             }
             long nowMs = System.currentTimeMillis();
-            asked.token(
-                    new TokenCheck.ValidToken(token, "anybody", List.of(), nowMs + 600_000, nowMs, null, Basis.NONE));
+            asked.token(new TokenCheck.ValidToken(
+                    token, "anybody", List.of(), nowMs + 600_000, nowMs, null, Basis.NONE, "{}"));
         }
     }
 

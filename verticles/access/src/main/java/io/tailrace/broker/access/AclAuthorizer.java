@@ -7,6 +7,8 @@ import io.tailrace.cluster.access.AclTable;
 import io.tailrace.cluster.access.AclTable.Verdict;
 import io.tailrace.cluster.access.GroupedPrincipal;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -55,10 +57,30 @@ public final class AclAuthorizer implements Authorizer {
             return true;
         }
         Tables rules = tables();
+        Verdict verdict = rules.table().decide(names, host, operation, type, resource);
+        if (verdict == Verdict.NO_RULE
+                && operation == AclOperation.READ
+                && type == ResourceType.TOPIC
+                && grantsByClaim(resource)) {
+            return false;
+        }
         return (type != ResourceType.TOPIC
                         || !protectedTopic.equals(resource)
                         || rules.protectedTopic().decide(names, host, operation, type, resource) == Verdict.ALLOWED)
-                && allows(rules.table().decide(names, host, operation, type, resource));
+                && allows(verdict);
+    }
+
+    /** A view's claim counts as a rule, so that a cluster which is open without rules does not open all its tenants. */
+    private boolean grantsByClaim(String name) {
+        TopicImage topic = metadata.image().topics().get(name);
+        return topic != null && topic.configs().containsKey(ViewDefinition.CLAIM);
+    }
+
+    @Override
+    public boolean denies(
+            KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource) {
+        return tables().table().decide(GroupedPrincipal.namesOf(principal), host, operation, type, resource)
+                == Verdict.DENIED;
     }
 
     @Override

@@ -123,6 +123,7 @@ public final class Gatekeeper {
         ListenerAddress listener = http.webSocketListener();
         return new VisitorAccess(
                 vertx,
+                metadata,
                 authorizer,
                 http.trustedProxies(),
                 gate,

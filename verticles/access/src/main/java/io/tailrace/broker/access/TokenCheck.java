@@ -59,6 +59,7 @@ final class TokenCheck {
      * @param lifetimeMs the expiry time, in milliseconds since the epoch
      * @param nonce the nonce of a browser login, or null
      * @param key holds while the issuer publishes the key that has signed the token
+     * @param claims the JSON of all claims
      */
     record ValidToken(
             String value,
@@ -67,7 +68,8 @@ final class TokenCheck {
             long lifetimeMs,
             @Nullable Long startTimeMs,
             @Nullable String nonce,
-            Basis key)
+            Basis key,
+            String claims)
             implements OAuthBearerToken {
 
         KafkaPrincipal principal() {
@@ -184,7 +186,8 @@ final class TokenCheck {
                     claims.getExpirationTime().getValueInMillis(),
                     claims.getIssuedAt() == null ? null : claims.getIssuedAt().getValueInMillis(),
                     claims.getClaimValue("nonce") instanceof String nonce ? nonce : null,
-                    () -> keys.contains(key) ? null : Logout.KEY_WITHDRAWN);
+                    () -> keys.contains(key) ? null : Logout.KEY_WITHDRAWN,
+                    claims.getRawJson());
         } catch (InvalidJwtException bad) {
             throw new BadTokenException(why(bad), bad.getCause() instanceof UnresolvableKeyException);
         } catch (MalformedClaimException bad) {
@@ -194,14 +197,7 @@ final class TokenCheck {
 
     /** Returns the groups in the configured claim, which may be a dotted path. A missing claim gives an empty list. */
     private List<String> groups(Map<String, Object> claims) {
-        Object claim = claims.get(groupsClaim);
-        if (claim == null) {
-            claim = claims;
-            for (String part : groupsClaim.split("\\.", -1)) {
-                claim = claim instanceof Map<?, ?> within ? within.get(part) : null;
-            }
-        }
-        return switch (claim) {
+        return switch (TokenClaims.find(claims, groupsClaim)) {
             case String one -> List.of(one);
             case Collection<?> several ->
                 several.stream().map(String::valueOf).distinct().toList();

@@ -4,6 +4,7 @@ package io.tailrace.broker.access;
 import io.tailrace.broker.audit.AuditLog;
 import io.tailrace.broker.config.TrustedProxies;
 import io.tailrace.broker.request.Authorizer;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
 import io.tailrace.gateway.access.Basis;
@@ -44,6 +45,7 @@ import org.slf4j.LoggerFactory;
  */
 record VisitorAccess(
         Vertx vertx,
+        MetadataView metadata,
         Authorizer authorizer,
         TrustedProxies proxies,
         HttpGate gate,
@@ -142,7 +144,11 @@ record VisitorAccess(
                 : login.get().tokens().map(ofBrowsers -> Stream.concat(Stream.of(ofBrowsers), tokens.stream())
                         .toList());
         Future<Bearer> bearer = checks.compose(known -> TokenCheck.verify(known, token))
-                .map(good -> new Bearer(good.principal(), good.lifetimeMs(), good.key()))
+                .map(good -> new Bearer(
+                        good.principal(),
+                        good.lifetimeMs(),
+                        good.key(),
+                        new TokenClaims(metadata, authorizer, good.principal(), good.claims())))
                 .recover(bad -> {
                     LOG.info("authentication failed: listener=HTTP mechanism=bearer reason={}", bad.getMessage());
                     return Future.failedFuture("the token of the log-in service does not count here, or has ended");

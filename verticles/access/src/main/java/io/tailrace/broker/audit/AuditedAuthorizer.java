@@ -31,6 +31,12 @@ record AuditedAuthorizer(Authorizer rules, AuditLog log) implements Authorizer {
         return rules.allowsOnAny(context, operation, type) || refused(context, operation, type, "any");
     }
 
+    @Override
+    public boolean denies(
+            KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource) {
+        return rules.denies(principal, host, operation, type, resource);
+    }
+
     private boolean refused(RequestContext context, AclOperation operation, ResourceType type, String resource) {
         log.refused(context, operation.name(), type.name(), resource, "AUTHORIZATION_FAILED", "");
         return false;

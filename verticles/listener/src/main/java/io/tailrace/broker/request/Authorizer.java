@@ -27,6 +27,12 @@ public interface Authorizer {
         return allows(principal, host, operation, type, "any");
     }
 
+    /** Returns true if a rule forbids the operation, so that nothing else may grant it. */
+    default boolean denies(
+            KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource) {
+        return false;
+    }
+
     /** Returns an authorizer that allows everything. It applies unless ACLs are configured. */
     static Authorizer allowAll() {
         return (principal, host, operation, type, resource) -> true;

@@ -102,7 +102,7 @@ public interface Access {
      *
      * @param untilMs the token's expiry time
      */
-    record Bearer(KafkaPrincipal principal, long untilMs, Basis key) {}
+    record Bearer(KafkaPrincipal principal, long untilMs, Basis key, Claims claims) {}
 
     /**
      * Returns the external identity provider, or empty if there is none and browsers prompt for a name and password.

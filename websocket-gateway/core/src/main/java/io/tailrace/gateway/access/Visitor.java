@@ -32,7 +32,8 @@ public record Visitor(
         long untilMs,
         String name,
         Basis basis,
-        Peer peer) {
+        Peer peer,
+        Claims claims) {
 
     public static final long FOREVER = Long.MAX_VALUE;
 
@@ -40,7 +41,7 @@ public record Visitor(
 
     /** Creates the identity of a client that has not chosen a name for itself. */
     public Visitor(KafkaPrincipal principal, String host, Access access, Optional<Token> token, long untilMs) {
-        this(principal, host, access, token, untilMs, "", Basis.NONE, Peer.ANONYMOUS);
+        this(principal, host, access, token, untilMs, "", Basis.NONE, Peer.ANONYMOUS, Claims.NONE);
     }
 
     /** Creates the identity of a client that has presented no token. */
@@ -55,7 +56,7 @@ public record Visitor(
 
     /** Returns a copy whose login ends with this credential, or with the certificate of this connection. */
     public Visitor restingOn(Basis credential, Peer connection) {
-        return new Visitor(principal, host, access, token, untilMs, name, credential, connection);
+        return new Visitor(principal, host, access, token, untilMs, name, credential, connection, claims);
     }
 
     /** Returns the identity of a client that has presented this verified token. */
@@ -68,9 +69,15 @@ public record Visitor(
                 token.untilMs());
     }
 
+    /** Returns the identity of this client after it has presented a token of the login service. */
+    public Visitor as(Access.Bearer user) {
+        return new Visitor(
+                user.principal(), host, access, Optional.empty(), user.untilMs(), "", user.key(), peer, user.claims());
+    }
+
     /** Returns a copy with this name. */
     public Visitor named(String chosen) {
-        return new Visitor(principal, host, access, token, untilMs, chosen, basis, peer);
+        return new Visitor(principal, host, access, token, untilMs, chosen, basis, peer, claims);
     }
 
     /**
@@ -83,6 +90,10 @@ public record Visitor(
 
     /** Returns the record keys that this client may read in a topic, or null if it may read all records. */
     public @Nullable KeyScope keys(String topic) {
+        if (!claims.equals(Claims.NONE)
+                && !access.allows(principal, host, AclOperation.READ, ResourceType.TOPIC, topic)) {
+            return claims.keys(host, topic);
+        }
         return token.map(it -> it.readableKeys(topic)).orElse(null);
     }
 
@@ -159,7 +170,7 @@ public record Visitor(
         return untilMs == FOREVER ? FOREVER : Math.max(0, untilMs - System.currentTimeMillis());
     }
 
-    /** Checks a permission on a topic. */
+    /** Checks a permission on a topic. A reader must also apply its {@link #keys}. */
     public boolean may(AclOperation operation, String topic) {
         return may(operation, ResourceType.TOPIC, topic);
     }
@@ -177,7 +188,10 @@ public record Visitor(
 
     /** Checks a permission, and reports a denial to the audit log. */
     public boolean may(AclOperation operation, ResourceType type, String name) {
-        boolean may = has(operation, type, name);
+        boolean may = has(operation, type, name)
+                || (operation == AclOperation.READ
+                        && type == ResourceType.TOPIC
+                        && !claims.keys(host, name).isEmpty());
         if (!may) {
             access.audit(AccessEvent.refusal(this, operation.name(), type.name(), name));
         }

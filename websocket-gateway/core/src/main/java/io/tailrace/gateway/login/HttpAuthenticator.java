@@ -214,9 +214,7 @@ public final class HttpAuthenticator {
         String host = caller.host();
         Future<Visitor> bearer;
         if (Jwt.hasThreeParts(token) && !Jwt.isOne(token)) {
-            bearer = access.bearer(token)
-                    .map(it -> new Visitor(it.principal(), host, access, Optional.empty(), it.untilMs())
-                            .restingOn(it.key(), caller.peer()));
+            bearer = access.bearer(token).map(caller::as);
         } else if (users.revocations().isCurrent()) {
             bearer = verify(token, caller);
         } else {

@@ -8,8 +8,12 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.protocol.view.ViewDefinition;
 import io.vertx.core.Future;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -19,11 +23,38 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** Looks up topics for clients. A client without permission learns nothing about a topic. */
-public record TopicFinder(MetadataView metadata) {
+public final class TopicFinder {
 
     public static final String OTHER_KEYS = "the token does not open the keys that the filter asks for";
 
     private static final short METADATA_VERSION = 12;
+
+    private final MetadataView metadata;
+
+    /** The configs of the views that clients have asked for. They grant access, as ACLs do. */
+    private final Map<String, Map<String, String>> views = new ConcurrentHashMap<>();
+
+    private final AtomicLong viewChanges = new AtomicLong();
+    private volatile Rules rules = new Rules(Set.of(), 0);
+
+    /** Stands for all that decides about access to topics. Compare it by identity. */
+    public static final class Rules {
+        private final Set<Acl> acls;
+        private final long viewChanges;
+
+        private Rules(Set<Acl> acls, long viewChanges) {
+            this.acls = acls;
+            this.viewChanges = viewChanges;
+        }
+    }
+
+    public TopicFinder(MetadataView metadata) {
+        this.metadata = metadata;
+    }
+
+    public MetadataView metadata() {
+        return metadata;
+    }
 
     /**
      * The result of a lookup: the topic, or the error if {@code topic} is null.
@@ -43,22 +74,43 @@ public record TopicFinder(MetadataView metadata) {
         }
     }
 
-    /** Returns the cluster's ACLs. The set is the same object until one changes. */
-    public Set<Acl> rules() {
-        return metadata.image().access().acls();
+    /** Returns the same object until an ACL or the configs of a view change. */
+    public Rules rules() {
+        Set<Acl> acls = metadata.image().access().acls();
+        long changes = viewChanges.get();
+        Rules known = rules;
+        if (known.acls != acls || known.viewChanges != changes) {
+            known = new Rules(acls, changes);
+            rules = known;
+        }
+        return known;
     }
 
-    /** Runs a task after each change of the ACLs, on the thread that applies the metadata. */
+    /** Runs a task after each change of the {@link #rules}, on the thread that applies the metadata. */
     public void onRulesChange(Runnable task) {
-        AtomicReference<Set<Acl>> known = new AtomicReference<>(rules());
+        AtomicReference<Rules> known = new AtomicReference<>(rules());
         metadata.onChange(image -> {
-            if (known.getAndSet(image.access().acls()) != image.access().acls()) {
+            views.forEach((name, configs) -> {
+                TopicImage view = image.topics().get(name);
+                if (view == null) {
+                    views.remove(name);
+                } else if (!view.configs().equals(configs)) {
+                    views.put(name, view.configs());
+                    viewChanges.incrementAndGet();
+                }
+            });
+            Rules current = rules();
+            if (known.getAndSet(current) != current) {
                 task.run();
             }
         });
     }
 
     public Found find(String name, Visitor visitor, AclOperation operation) {
+        TopicImage view = metadata.image().topics().get(name);
+        if (view != null && ViewDefinition.isView(view.configs())) {
+            views.putIfAbsent(name, view.configs()); // before the check, so that no later change is missed
+        }
         if (!visitor.may(operation, name)) {
             return new Found(null, ErrorCode.NOT_AUTHORIZED, null);
         }

@@ -4,6 +4,7 @@ package io.tailrace.gateway.wire;
 import io.tailrace.gateway.batch.FramedRecord;
 import io.tailrace.gateway.decoding.Decoded;
 import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.protocol.view.ViewKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -54,7 +55,7 @@ public record SharedRecords(int partition, String json, int count, long bytes, L
                 while (records.hasNext()) {
                     Record record = records.next();
                     int deliveries = deliveries(record.offset(), acquired);
-                    if (deliveries > 0) {
+                    if (deliveries > 0 && !ViewKeys.isReserved(record.key())) {
                         out.raw(found.isEmpty() ? "{\"deliveries\":" : ",{\"deliveries\":")
                                 .number(deliveries)
                                 .raw(",\"record\":");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.durable;
 
-import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Token;
@@ -13,6 +12,7 @@ import io.tailrace.gateway.http.HttpMemory;
 import io.tailrace.gateway.http.OriginPolicy;
 import io.tailrace.gateway.login.Login;
 import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.protocol.durable.StreamReply;
@@ -34,7 +34,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -255,7 +254,7 @@ public final class StreamRoutes {
     }
 
     private LiveReader liveReader(RoutingContext ctx, Target target) {
-        Set<Acl> admittedBy = shared.topics().rules();
+        TopicFinder.Rules admittedBy = shared.topics().rules();
         return new LiveReader(
                 ctx,
                 shared,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.httpapi;
 
-import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Grant;
 import io.tailrace.gateway.access.Visitor;
@@ -11,6 +10,7 @@ import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.KeepAliveConnection;
 import io.tailrace.gateway.loop.LoopDependencies;
 import io.tailrace.gateway.loop.SubscriptionStart;
+import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.memory.StreamMemory;
 import io.tailrace.gateway.presence.Connection;
@@ -42,7 +42,6 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
@@ -86,8 +85,8 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
     private final Uuid topicId;
     private final long openedAtMs = System.currentTimeMillis();
 
-    /** The ACLs of the last {@link #recheck}. */
-    private @Nullable Set<Acl> checkedRules;
+    /** The rules of the last {@link #recheck}. */
+    private TopicFinder.@Nullable Rules checkedRules;
 
     /** The reader's entry in presence lists; empty if it is not listed. */
     private final Optional<Member> member;
@@ -331,12 +330,19 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
 
     @Override
     public void recheck() {
-        Set<Acl> rules = shared.topics().rules();
-        boolean isDenied = rules != checkedRules && !visitor.may(AclOperation.READ, topic.name());
+        TopicFinder.Rules rules = shared.topics().rules();
+        boolean isDenied = rules != checkedRules && !mayRead();
         checkedRules = rules;
         if (isDenied || shared.authenticator().whyLoggedOut(visitor) != null) {
             drain(0); // End the stream; the client gets the error when it reconnects with the same token.
         }
+    }
+
+    private boolean mayRead() {
+        KeyScope allowed = visitor.keys(topic.name());
+        KeyScope shown = view.filter().keyScope();
+        return visitor.may(AclOperation.READ, topic.name())
+                && (allowed == null || (shown != null && shown.within(allowed).equals(shown)));
     }
 
     /**

@@ -25,6 +25,7 @@ import io.tailrace.gateway.subscription.Delivery;
 import io.tailrace.gateway.subscription.GroupSubscription;
 import io.tailrace.gateway.subscription.SubscriptionHost;
 import io.tailrace.gateway.subscription.TableSubscription;
+import io.tailrace.protocol.view.ViewDefinition;
 import io.vertx.core.buffer.Buffer;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -133,6 +134,13 @@ final class SocketSubscriptions {
         Optional<String> refusal = refusal(visitor, topic.name(), frame.group(), batches);
         if (refusal.isPresent()) {
             refuse(id, ErrorCode.NOT_AUTHORIZED, refusal.get());
+            return;
+        }
+        if (batches && ViewDefinition.isView(topic.configs())) {
+            refuse(
+                    id,
+                    ErrorCode.UNSUPPORTED,
+                    "the batches of a view also hold records that are no rows; omit \"format\"");
             return;
         }
         if (frame.presence().isPresent() && shared.presence().isFull()) {

@@ -2,7 +2,6 @@
 package io.tailrace.gateway.websocket;
 
 import io.netty.buffer.ByteBuf;
-import io.tailrace.cluster.access.Acl;
 import io.tailrace.cluster.access.GroupedPrincipal;
 import io.tailrace.gateway.access.Logout;
 import io.tailrace.gateway.access.Visitor;
@@ -13,6 +12,7 @@ import io.tailrace.gateway.login.HttpAuthenticator;
 import io.tailrace.gateway.loop.ExpiryTimer;
 import io.tailrace.gateway.loop.KeepAliveConnection;
 import io.tailrace.gateway.loop.LoopDependencies;
+import io.tailrace.gateway.loop.TopicFinder;
 import io.tailrace.gateway.presence.Connection;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
@@ -32,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -79,8 +78,8 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     private Visitor visitor;
 
-    /** The ACLs of the last {@link #recheck}. */
-    private Set<Acl> checkedRules;
+    /** The rules of the last {@link #recheck}. */
+    private TopicFinder.Rules checkedRules;
 
     /** Whether the client has yet to authenticate. */
     private boolean unknown;
@@ -575,7 +574,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
 
     @Override
     public void recheck() {
-        Set<Acl> rules = shared.topics().rules();
+        TopicFinder.Rules rules = shared.topics().rules();
         if (confirmLogin() && rules != checkedRules) {
             checkedRules = rules;
             recheckPermissions();

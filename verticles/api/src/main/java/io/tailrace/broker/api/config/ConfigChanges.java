@@ -3,6 +3,7 @@ package io.tailrace.broker.api.config;
 
 import io.tailrace.broker.api.Answer;
 import io.tailrace.broker.api.Permissions;
+import io.tailrace.broker.api.SettingRights;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
@@ -11,7 +12,10 @@ import io.tailrace.cluster.metadata.ControllerReply.ConfigsAltered;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterConfigs;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigAlteration;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigChange;
+import io.tailrace.cluster.metadata.ControllerRequest.ConfigOperation;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.view.ViewDefinition;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -128,7 +132,23 @@ record ConfigChanges(
         return count > 1
                 ? Optional.of(
                         Outcome.refused(Errors.INVALID_REQUEST, "Each resource must appear at most once in a request."))
-                : Optional.empty();
+                : refusalOfSettings(resource);
+    }
+
+    private Optional<Outcome> refusalOfSettings(Resource resource) {
+        if (resource.type() != ConfigResource.Type.TOPIC) {
+            return Optional.empty();
+        }
+        TopicImage topic = node.metadata().image().topics().get(resource.name());
+        String source = topic == null ? "" : topic.configs().getOrDefault(ViewDefinition.SOURCE, "");
+        return resource.changes().stream()
+                .flatMap(change -> new SettingRights(sender)
+                                .refusal(
+                                        change.key(),
+                                        change.value().filter(any -> change.operation() != ConfigOperation.DELETE),
+                                        source)
+                                .stream())
+                .findFirst();
     }
 
     private static List<Outcome> outcomes(List<ConfigAlteration> asked, ControllerReply reply) {

@@ -3,6 +3,7 @@ package io.tailrace.broker.api.streams;
 
 import io.tailrace.broker.api.Answer;
 import io.tailrace.broker.api.Permissions;
+import io.tailrace.broker.api.SettingRights;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.RequestContext;
@@ -34,8 +35,12 @@ public record StreamsTopics(ControllerClient controller, Authorizer authorizer) 
         List<NewTopic> allowed = new ArrayList<>();
         List<String> forbidden = new ArrayList<>();
         for (TopicSpec topic : topics) {
-            if (all || sender.onTopic(AclOperation.CREATE, topic.name())) {
-                allowed.add(newTopic(topic));
+            NewTopic wanted = newTopic(topic);
+            if ((all || sender.onTopic(AclOperation.CREATE, topic.name()))
+                    && new SettingRights(sender)
+                            .refusalToCreate(wanted.configs())
+                            .isEmpty()) {
+                allowed.add(wanted);
             } else {
                 forbidden.add(topic.name());
             }

@@ -5,6 +5,7 @@ import io.tailrace.broker.api.Answer;
 import io.tailrace.broker.api.MutationQuota;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.Permissions;
+import io.tailrace.broker.api.SettingRights;
 import io.tailrace.broker.api.SharedEntries;
 import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.broker.request.Authorizer;
@@ -75,8 +76,9 @@ public record CreateTopicsApi(
                 refused.add(refused(topic.name(), Answer.refused(Errors.TOPIC_AUTHORIZATION_FAILED)));
                 continue;
             }
-            Optional<Outcome> defect = assignmentDefect(topic);
             NewTopic wanted = newTopic(topic);
+            Optional<Outcome> defect =
+                    new SettingRights(sender).refusalToCreate(wanted.configs()).or(() -> assignmentDefect(topic));
             if (defect.isPresent()) {
                 refused.add(refused(topic.name(), defect.get()));
             } else if (request.validateOnly()

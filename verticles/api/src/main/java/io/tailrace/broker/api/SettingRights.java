@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api;
+
+import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.protocol.view.ViewDefinition;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/**
+ * Checks the topic configs with which the cluster would act for a client beyond that topic. Every request that carries a client's topic
+ * configs must pass it. It checks all that a request names, because this node may not know the current values.
+ */
+public record SettingRights(Permissions sender) {
+
+    /** The configs that name another topic, and the permission that the sender needs on it. */
+    private static final Map<String, AclOperation> ON_NAMED_TOPIC = Map.of(ViewDefinition.SOURCE, AclOperation.READ);
+
+    /** Changing one of these is like changing an ACL. */
+    private static final List<String> GRANTS = List.of(ViewDefinition.CLAIM, ViewDefinition.GROUP);
+
+    /** No rule names this user. */
+    private static final KafkaPrincipal STRANGER = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, "");
+
+    public Optional<Outcome> refusalToCreate(Map<String, Optional<String>> configs) {
+        String source =
+                configs.getOrDefault(ViewDefinition.SOURCE, Optional.empty()).orElse("");
+        return new TreeMap<>(configs)
+                .entrySet().stream()
+                        .flatMap(it -> refusal(it.getKey(), it.getValue(), source).stream())
+                        .findFirst();
+    }
+
+    /**
+     * @param value empty if the request deletes the config
+     * @param viewSource the topic's {@code view.source}; empty for none
+     */
+    public Optional<Outcome> refusal(String key, Optional<String> value, String viewSource) {
+        AclOperation needed = ON_NAMED_TOPIC.get(key);
+        if (needed != null
+                && value.isPresent()
+                && !sender.onTopic(needed, value.get().trim())) {
+            return Optional.of(Outcome.refused(
+                    Errors.TOPIC_AUTHORIZATION_FAILED,
+                    key + " needs the permission " + needed + " on the topic that it names."));
+        }
+        if (GRANTS.contains(key) && !sender.onCluster(AclOperation.ALTER)) {
+            return Optional.of(Outcome.refused(
+                    Errors.CLUSTER_AUTHORIZATION_FAILED,
+                    key + " grants access, so it needs the permission ALTER on the cluster."));
+        }
+        if (key.equals(ViewDefinition.CLAIM) && value.isPresent() && isOpenToAll(viewSource.trim())) {
+            return Optional.of(
+                    Outcome.refused(
+                            Errors.INVALID_CONFIG,
+                            key
+                                    + " would protect nothing, because every user may read the view's source. Set authorizer.class.name, and allow only certain users to read that topic."));
+        }
+        return Optional.empty();
+    }
+
+    private boolean isOpenToAll(String topic) {
+        return sender.authorizer()
+                .allows(
+                        STRANGER,
+                        sender.context().remote().getAddress().getHostAddress(),
+                        AclOperation.READ,
+                        ResourceType.TOPIC,
+                        topic);
+    }
+}
