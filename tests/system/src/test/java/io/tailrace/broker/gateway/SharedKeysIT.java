@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pages write the keys of a compacted topic that a producer with librdkafka's partitioner has written too. */
@@ -95,6 +96,31 @@ final class SharedKeysIT {
     }
 
     @Test
+    void aNewKeyGoesWhereTheTopicsProducersWillAnswerIt() throws Exception {
+        broker.topic("python", PARTITIONS, "cleanup.policy", "compact");
+        broker.produce(10, i -> new ProducerRecord<>("python", crc32("old" + i), "old" + i, "confirmed"));
+
+        publish("session", "python", "'requested'");
+        broker.produce(KEYS.size(), i -> new ProducerRecord<>("python", crc32(KEYS.get(i)), KEYS.get(i), "confirmed"));
+
+        assertThat(copies("python")).containsOnly("confirmed");
+    }
+
+    /** The first topic has too few keys to tell, and the second also has records of Java's producer. */
+    @ParameterizedTest
+    @CsvSource({"3, 0", "30, 3"})
+    void aNewKeyGoesByMurmur2UnlessAnotherPartitionerIsEvident(int byCrc32, int byMurmur2) throws Exception {
+        String topic = "unclear" + byCrc32;
+        broker.topic(topic, PARTITIONS, "cleanup.policy", "compact");
+        broker.produce(
+                byCrc32 + byMurmur2,
+                i -> new ProducerRecord<>(topic, i < byCrc32 ? crc32("old" + i) : murmur2("old" + i), "old" + i, "x"));
+
+        assertThat(publish("http", topic, "'y'"))
+                .isEqualTo(KEYS.stream().map(SharedKeysIT::murmur2).toList());
+    }
+
+    @Test
     void theStatusNamesATopicUntilItsCopiesAreDeleted() throws Exception {
         broker.topic("answered", PARTITIONS, "cleanup.policy", "compact");
         publish("http", "answered", "'requested'");
@@ -103,7 +129,7 @@ final class SharedKeysIT {
         }
         String status = "http://127.0.0.1:" + broker.httpPort() + "/v1/admin/status";
         try (TableClient table = new TableClient(socket(""), "'topic':'answered'")) {
-            table.awaitState("live");
+            table.awaitWarning("keys-split");
             await().atMost(Duration.ofSeconds(50))
                     .untilAsserted(() ->
                             assertThat(Http.get(status).body()).contains("keys-split", "one partition: answered"));

@@ -21,6 +21,7 @@ final class TableClient implements AutoCloseable {
     private final String fields;
     private Socket socket;
     private String state = "";
+    private JsonArray warnings = new JsonArray();
 
     /** @param fields those of the frame, with single quotes */
     TableClient(Socket greeted, String fields) {
@@ -58,6 +59,12 @@ final class TableClient implements AutoCloseable {
         }
     }
 
+    void awaitWarning(String code) throws InterruptedException {
+        while (warnings.stream().noneMatch(it -> code.equals(((JsonObject) it).getString("code")))) {
+            take();
+        }
+    }
+
     private void take() throws InterruptedException {
         JsonObject frame = socket.next("rows", "err");
         assertThat(frame.getString("text")).isNull();
@@ -75,6 +82,7 @@ final class TableClient implements AutoCloseable {
                 .forEach(row -> rows.put(row.getString("key"), row.getString("value")));
         received += added.size();
         state = frame.getString("state");
+        warnings = frame.getJsonArray("warnings", warnings);
         token = frame.getString("token", token + frame.getString("tokenSuffix"));
         int count = added.size() + frame.getJsonArray("removed").size();
         TokenIssuer.send(

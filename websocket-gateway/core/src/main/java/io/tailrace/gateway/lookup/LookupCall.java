@@ -171,15 +171,17 @@ public sealed interface LookupCall {
      * Asks for <i>strays</i> in some partitions of one topic: records whose key Java's partitioner would have sent to another
      * partition. The response is {@link Strays}. Nodes of 0.6.0 do not know this request.
      *
-     * @param checkedUntil the offset before which each partition is known to have none, perhaps from an earlier leader
+     * @param known what the sender has learned, perhaps from an earlier leader
+     * @param checkedUntil the offset up to which that covers each partition
      */
-    record FindStrays(Uuid topicId, int partitionCount, Map<Integer, Long> checkedUntil) implements LookupCall {}
+    record FindStrays(Uuid topicId, int partitionCount, KeyLayout known, Map<Integer, Long> checkedUntil)
+            implements LookupCall {}
 
     /**
-     * @param isFound false also if the older records of a partition are still being checked
+     * @param layout may lack older records, which are still being checked
      * @param checkedUntil omits the partitions that are unavailable
      */
-    record Strays(boolean isFound, Map<Integer, Long> checkedUntil) implements LookupCall {}
+    record Strays(KeyLayout layout, Map<Integer, Long> checkedUntil) implements LookupCall {}
 
     /** Tells a replica about the sender's indexes of its partitions. The response tells about the receiver's. */
     record Indexes(int node, List<KeyIndexes.Status> statuses) implements LookupCall {}

@@ -8,7 +8,6 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.lookup.LookupCall.FindStrays;
 import io.tailrace.gateway.lookup.LookupCall.Strays;
-import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.vertx.core.Future;
 import io.vertx.core.internal.ContextInternal;
@@ -61,7 +60,7 @@ final class StraySearch {
     private static final class Search {
         private final int partitionCount;
         private final Map<Integer, Cursor> cursors = new HashMap<>();
-        private boolean isFound;
+        private KeyLayout layout = KeyLayout.EMPTY;
 
         Search(int partitionCount) {
             this.partitionCount = partitionCount;
@@ -82,7 +81,7 @@ final class StraySearch {
         }
 
         boolean isBehind() {
-            return !search.isFound && checkedUntil < end;
+            return !search.layout.isFinal() && checkedUntil < end;
         }
     }
 
@@ -97,6 +96,7 @@ final class StraySearch {
     Future<Strays> find(FindStrays call) {
         TopicImage topic = metadata.image().topic(call.topicId()).orElseThrow(Errors.UNKNOWN_TOPIC_ID::exception);
         Search search = searchOf(call);
+        search.layout = search.layout.merge(call.known());
         List<Cursor> cursors = new ArrayList<>();
         call.checkedUntil().forEach((partition, offset) -> {
             Cursor cursor = search.cursors.computeIfAbsent(
@@ -113,7 +113,7 @@ final class StraySearch {
                                 i -> check(cursors.get(i), ends.get(i).offset()).map(cursors.get(i)))
                         .toList()))
                 .map(checked -> new Strays(
-                        search.isFound,
+                        search.layout,
                         checked.<Cursor>list().stream()
                                 .collect(Collectors.toMap(it -> it.partition.partition(), it -> it.checkedUntil))));
     }
@@ -164,19 +164,19 @@ final class StraySearch {
 
     /** Never fails. */
     private Future<Void> read(Cursor cursor, long from, long maxBytes) {
-        if (from >= cursor.end || cursor.search.isFound) {
+        if (from >= cursor.end || cursor.search.layout.isFinal()) {
             return Future.succeededFuture();
         }
         Search search = cursor.search;
         long[] bytes = {0};
         LogWalk walk = new LogWalk(logs, cursor.partition, Position.at(from), cursor.end, ALL_OFFSETS, record -> {
-            search.isFound |= record.hasKey()
-                    && record.hasValue()
-                    && Partitions.OfKey.hash(Utils.toArray(record.key())) % search.partitionCount
-                            != cursor.partition.partition();
+            if (record.hasKey() && record.hasValue()) {
+                search.layout = search.layout.with(
+                        Utils.toArray(record.key()), cursor.partition.partition(), search.partitionCount);
+            }
             boolean hasRoom = bytes[0] < maxBytes;
             bytes[0] += record.sizeInBytes();
-            return hasRoom && !search.isFound;
+            return hasRoom && !search.layout.isFinal();
         });
         return turns.run(walk::run).transform(walked -> {
             if (walked.failed()) {

@@ -3,11 +3,12 @@ package io.tailrace.gateway.publish;
 
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.lookup.KeyLayout;
 import io.tailrace.gateway.lookup.Lookups;
+import io.tailrace.gateway.lookup.Partitioner;
 import io.tailrace.gateway.publish.KeyCopies.Copy;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.NewRecord;
-import io.tailrace.gateway.session.Partitions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -29,7 +30,8 @@ import org.apache.kafka.common.utils.Utils;
 
 /**
  * Lets pages share the keys of a compacted topic with producers that partition differently. A record goes to the
- * partition that already has its key. Before a deletion, the key's copies in all other partitions are deleted.
+ * partition that already has its key, and a new key where the other producers would put it.
+ * Before a deletion, the key's copies in all other partitions are deleted.
  *
  * <p>Belongs to one event loop.
  */
@@ -106,9 +108,10 @@ public final class KeyPlacement {
         if (!appliesTo(topic) || records.stream().noneMatch(KeyPlacement::isByKey)) {
             return Future.succeededFuture(records);
         }
-        return topics.isMixed(topic, records.stream().anyMatch(it -> it.value() == null))
-                .compose(
-                        isMixed -> isMixed ? new Run(topic, records, sender).start() : Future.succeededFuture(records));
+        return topics.layout(topic, records.stream().anyMatch(it -> it.value() == null))
+                .compose(layout -> layout.hasStrays()
+                        ? new Run(topic, layout, records, sender).start()
+                        : Future.succeededFuture(records));
     }
 
     private static boolean isByKey(NewRecord record) {
@@ -137,6 +140,7 @@ public final class KeyPlacement {
     /** Places the records of one call in a mixed topic. */
     private final class Run {
         private final TopicImage topic;
+        private final Partitioner partitioner;
         private final List<NewRecord> records;
         private final Map<ByteBuffer, Integer> partitions;
         private final Map<ByteBuffer, NewRecord> deletions = new HashMap<>();
@@ -146,8 +150,9 @@ public final class KeyPlacement {
 
         private int attemptsLeft = ATTEMPTS;
 
-        Run(TopicImage topic, List<NewRecord> records, Sender sender) {
+        Run(TopicImage topic, KeyLayout layout, List<NewRecord> records, Sender sender) {
             this.topic = topic;
+            this.partitioner = layout.partitioner(topic.partitions().size());
             this.records = records;
             this.partitions = new HashMap<>(sender.pending.get());
             records.stream().filter(KeyPlacement::isByKey).forEach(record -> {
@@ -204,8 +209,8 @@ public final class KeyPlacement {
         private Future<Void> settle(KeyCopies copies, Set<ByteBuffer> some) {
             List<NewRecord> tombstones = new ArrayList<>();
             for (ByteBuffer key : some) {
-                int home = Partitions.OfKey.hash(Utils.toArray(key))
-                        % topic.partitions().size();
+                int home = partitioner.partition(
+                        Utils.toArray(key), topic.partitions().size());
                 int chosen = partitions.computeIfAbsent(key, first -> choose(copies.of(key), home));
                 NewRecord deletion = deletions.get(key);
                 if (deletion != null && !copies.unread().isEmpty()) {

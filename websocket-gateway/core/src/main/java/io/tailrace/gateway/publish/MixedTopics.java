@@ -4,6 +4,7 @@ package io.tailrace.gateway.publish;
 import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.lookup.KeyLayout;
 import io.tailrace.gateway.lookup.LookupCall.FindStrays;
 import io.tailrace.gateway.lookup.LookupCall.Strays;
 import io.tailrace.gateway.lookup.Lookups;
@@ -37,11 +38,8 @@ public final class MixedTopics {
 
     private static final Logger LOG = LoggerFactory.getLogger(MixedTopics.class);
 
-    /** How long a write trusts that a topic is not mixed. At worst it adds a copy of its key, which hides the other. */
+    /** How long the write of a value trusts a survey. At worst it adds a copy of its key, which hides the other. */
     private static final long WRITE_TRUST_MS = 250;
-
-    /** The same for a deletion, which would miss a copy. It only lets a burst share one survey. */
-    private static final long DELETE_TRUST_MS = 10;
 
     /** Writes wait this long for a survey, and after that for none during {@link #SILENCE_MS}. */
     private static final long TIMEOUT_MS = 5_000;
@@ -78,19 +76,25 @@ public final class MixedTopics {
                                         .compacts());
     }
 
-    /** The future is already complete while writes keep coming, because the next survey runs ahead of them. */
-    Future<Boolean> isMixed(TopicImage topic, boolean isForDeletion) {
+    /**
+     * The future is already complete while values keep coming, because the next survey runs ahead of them. A deletion
+     * waits for a survey that begins after it, as it must not miss a copy.
+     */
+    Future<KeyLayout> layout(TopicImage topic, boolean isForDeletion) {
         int count = topic.partitions().size();
         Survey survey = surveys.compute(
                 topic.id(),
                 (id, known) -> known != null && known.checkedUntil.length >= count ? known : new Survey(count));
-        return survey.ask(topic, isForDeletion ? DELETE_TRUST_MS : WRITE_TRUST_MS);
+        return survey.ask(topic, isForDeletion);
     }
 
     /** Asks the leaders of one topic. */
     private final class Survey {
         private final long[] checkedUntil;
-        private final List<Promise<Boolean>> waiting = new ArrayList<>();
+        private final List<Promise<KeyLayout>> waiting = new ArrayList<>();
+        private final List<Promise<KeyLayout>> waitingForNext = new ArrayList<>();
+
+        /** Lies in the future while the leaders count as silent. */
         private long answeredMs = SteadyClock.nowMs() - SILENCE_MS;
 
         /** The first survey waits a little for all partitions, because pages resend their records just when leaders change. */
@@ -98,35 +102,45 @@ public final class MixedTopics {
 
         private final BitSet seen = new BitSet();
         private boolean isRunning;
-        private boolean isMixed;
+        private KeyLayout layout = KeyLayout.EMPTY;
 
         Survey(int partitionCount) {
             checkedUntil = new long[partitionCount];
         }
 
-        synchronized Future<Boolean> ask(TopicImage topic, long trustMs) {
+        synchronized Future<KeyLayout> ask(TopicImage topic, boolean isForDeletion) {
             long ageMs = SteadyClock.nowMs() - answeredMs;
-            if (!isMixed && !isRunning && ageMs > trustMs / 2) {
-                isRunning = true;
-                vertx.runOnContext(unlocked -> run(topic));
+            if (layout.isFinal() || ageMs < 0) {
+                return Future.succeededFuture(layout);
             }
-            if (isMixed || ageMs <= trustMs) {
-                return Future.succeededFuture(isMixed);
+            boolean needsNew = isForDeletion && !layout.hasStrays();
+            List<Promise<KeyLayout>> queue = needsNew && isRunning ? waitingForNext : waiting;
+            if (!isRunning && (needsNew || ageMs > WRITE_TRUST_MS / 2)) {
+                begin(topic);
             }
-            waiting.add(vertx.promise());
-            return waiting.getLast().future();
+            if (!needsNew && ageMs <= WRITE_TRUST_MS) {
+                return Future.succeededFuture(layout);
+            }
+            queue.add(vertx.promise());
+            return queue.getLast().future();
+        }
+
+        private synchronized void begin(TopicImage topic) {
+            isRunning = true;
+            vertx.runOnContext(
+                    unlocked -> run(metadata.image().topic(topic.id()).orElse(topic)));
         }
 
         private void run(TopicImage topic) {
             // A client may resend its record at any node, so none follows keys before all can.
             if (!ReleaseLevel.isReachedByAll(ReleaseLevel.V0_7, metadata.image())) {
-                end(true);
+                end(topic, true);
                 return;
             }
             List<Future<Strays>> responses = new ArrayList<>();
             byLeader(topic)
-                    .forEach((leader, offsets) -> responses.add(
-                            lookups.findStrays(leader, topic, new FindStrays(topic.id(), checkedUntil.length, offsets))
+                    .forEach((leader, offsets) ->
+                            responses.add(lookups.findStrays(leader, topic, request(topic, offsets))
                                     .map(this::take)));
             Promise<CompositeFuture> all = vertx.promise();
             Future.join(responses).onComplete(all);
@@ -137,18 +151,19 @@ public final class MixedTopics {
                     .onComplete(done -> {
                         boolean isInTime = responses.stream().allMatch(Future::isComplete);
                         if (isInTime && takeRetry()) {
-                            vertx.setTimer(
-                                    KeyPlacement.RETRY_MS,
-                                    due -> run(
-                                            metadata.image().topic(topic.id()).orElse(topic)));
+                            vertx.setTimer(KeyPlacement.RETRY_MS, due -> begin(topic));
                         } else {
-                            end(isInTime);
+                            end(topic, isInTime);
                         }
                     });
         }
 
+        private synchronized FindStrays request(TopicImage topic, Map<Integer, Long> offsets) {
+            return new FindStrays(topic.id(), checkedUntil.length, layout, offsets);
+        }
+
         private synchronized boolean takeRetry() {
-            boolean retries = !isMixed && seen.cardinality() < checkedUntil.length && retriesLeft > 0;
+            boolean retries = !layout.hasStrays() && seen.cardinality() < checkedUntil.length && retriesLeft > 0;
             retriesLeft -= retries ? 1 : 0;
             return retries;
         }
@@ -165,21 +180,26 @@ public final class MixedTopics {
         }
 
         private synchronized Strays take(Strays response) {
-            isMixed |= response.isFound();
+            layout = layout.merge(response.layout());
             response.checkedUntil().keySet().forEach(seen::set);
             response.checkedUntil().forEach((partition, offset) -> checkedUntil[partition] = offset);
             return response;
         }
 
-        private void end(boolean isInTime) {
-            List<Promise<Boolean>> answered;
-            boolean result;
+        private void end(TopicImage topic, boolean isInTime) {
+            List<Promise<KeyLayout>> answered;
+            KeyLayout result;
             synchronized (this) {
                 isRunning = false;
                 answeredMs = SteadyClock.nowMs() + (isInTime ? 0 : SILENCE_MS);
-                result = isMixed;
-                answered = List.copyOf(waiting);
+                result = layout;
+                answered = new ArrayList<>(waiting);
                 waiting.clear();
+                (isInTime ? waiting : answered).addAll(waitingForNext);
+                waitingForNext.clear();
+                if (!waiting.isEmpty()) {
+                    begin(topic);
+                }
             }
             answered.forEach(promise -> promise.complete(result));
         }

@@ -110,6 +110,7 @@ final class TableFeed {
         splitTopic = host.table().hasSplitKeys() && lane.isCompacted(host.topic())
                 ? host.topic().name()
                 : null;
+        host.table().warn(Warning.KEYS_SPLIT, splitTopic != null);
         Map<Long, ?> whole = host.table().ranges().of(KeyRanges.Kind.KEY);
         Map<Long, ?> prefixes = host.table().ranges().of(KeyRanges.Kind.PREFIX);
         if (followed.size() + (wantsAll() ? 1 : 0) > whole.size() + prefixes.size()) {

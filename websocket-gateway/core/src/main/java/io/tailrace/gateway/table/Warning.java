@@ -17,7 +17,11 @@ enum Warning {
             "memory",
             "the topic exceeds the node's memory for tables, so each filter on values reads all of it;"
                     + " select rows by a key prefix, or use a larger heap (TAILRACE_HEAP)"),
-    ORDER("order", "no row has had a value in one of the fields of orderBy; check its spelling");
+    ORDER("order", "no row has had a value in one of the fields of orderBy; check its spelling"),
+    KEYS_SPLIT(
+            "keys-split",
+            "the topic has keys in several partitions, so an update that keeps its timestamp can stay hidden, and a deleted row can return;"
+                    + " give all producers the same partitioner (partitioner=murmur2_random in librdkafka)");
 
     private final String code;
     private final String text;
