@@ -159,6 +159,8 @@ export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<
   readonly tokens: string[];
   /** Set with `from: { last }`, once the subscription is open. */
   readonly history?: History;
+  /** Why no records may come, such as a filter that compares a text with a number. */
+  readonly warnings: { code: string; text: string }[];
   /**
    * Returns the records before those of `from: { last }` and of earlier calls: 50, or `limit` up to 1000. It needs `history`. A list that has
    * dropped its oldest records passes the newest dropped one of each partition, and the call begins with those.

@@ -3,11 +3,18 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Subject, from, switchMap } from 'rxjs';
 import { WebSocket } from 'ws';
 import { connect } from '../../main/web/client.js';
-import { NODE, backend, page, tokenFor } from './real-node.js';
+import { NODE, backend, numbers, page, released, tokenFor, until } from './real-node.js';
 
 const IDS = ['1541815603606036481', '1541815603606036482'];
+const SCHEMA_HEADER = '__key_schema_id';
+
+const long = (number) => ({ base64: Buffer.from(BigInt64Array.of(BigInt(number)).buffer).reverse().toString('base64') });
+const register = async (subject, schema, schemaType) => (await backend(`../subjects/${subject}/versions`, { schemaType, schema: typeof schema === 'string' ? schema : JSON.stringify(schema) })).id;
+const framed = (id, ...payload) => ({ base64: Buffer.of(0, 0, 0, 0, id, ...payload).toString('base64') });
+const avroOfId = (type, doc) => ({ type: 'record', name: 'Key', doc, fields: [{ name: 'id', type }] });
 
 /** Creates a topic, and a page that may use it. */
 async function site(t, topic, configs) {
@@ -56,20 +63,141 @@ test('the envelope of Kafka Connect gives its fields their types', async (t) => 
 
 test('a topic can have the numbers of Kafka', async (t) => {
   const it = await site(t, 'counts', { 'http.key.number.format': 'long', 'http.value.number.format': 'long' });
-  const long = (number) => ({ base64: Buffer.from(BigInt64Array.of(BigInt(number)).buffer).reverse().toString('base64') });
   await it.write([[2, 3], [200, 1], [IDS[0], -1]].map(([key, value]) => ({ key: long(key), value: long(value) })));
   assert.equal((await it.client.get('counts', 2n)).json, 3);
   assert.deepEqual((await it.rows({ json: { $: { lt: 0 } } })).map((row) => row.keyJson), [IDS[0]]);
   await it.findsEachRow(3);
+
+  // A token with a name is a JWT, and one without has the first format.
+  for (const request of [{ name: 'zoe', keys: [long(200)] }, { keys: [{ key: long(200) }] }]) {
+    const { client } = page(t, (await backend('tokens', { topics: ['counts'], ...request })).token);
+    assert.deepEqual((await client.table('counts').until((rows) => rows)).map((row) => row.keyJson), [200]);
+    assert.equal((await client.get('counts', 200n)).json, 1);
+    for (const key of [2n, 201n]) await assert.rejects(client.get('counts', key), { code: 'not-authorized' });
+  }
+  await assert.rejects(tokenFor('zoe', [{ topic: 'counts', keys: [{ base64: '?' }] }]), /not base64/);
 });
 
 test('keys of Avro are found in each version of their schema', async (t) => {
   const it = await site(t, 'avro-keys');
   for (const [type, id] of [['int', 1], ['long', 200]]) {
-    await backend('../subjects/avro-keys-key/versions', { schema: JSON.stringify({ type: 'record', name: 'Key', fields: [{ name: 'id', type }] }) });
+    await register('avro-keys-key', avroOfId(type));
     await it.client.publish('avro-keys', id, { key: { id }, encode: { key: true } });
   }
   await it.findsEachRow(2);
+});
+
+test('keys of Protobuf are found', async (t) => {
+  const it = await site(t, 'proto-keys');
+  await register('proto-keys-key', 'syntax = "proto3"; message Key { int64 id = 1; }', 'PROTOBUF');
+  for (const id of [0, 200, BigInt(IDS[0])]) await it.client.publish('proto-keys', 1, { key: { id }, encode: { key: true } });
+  await it.findsEachRow(3);
+});
+
+const enveloped = (type, payload) => ({ key: { schema: { type }, payload } });
+for (const [topic, named, old, recent] of [
+  ['older-envelope', (id) => ({ id }), (id) => enveloped('int32', { id }), (id) => enveloped('int64', { id })],
+  ['former-envelope', (id) => ({ id }), (id) => enveloped('int32', { id }), (id) => ({ key: { id } })],
+  ['former-spaces', (id) => ({ id }), (id) => ({ key: `{"id": ${id}}` }), (id) => ({ key: { id } })],
+  ['single-number', (id) => id, (id) => enveloped('int32', id), (id) => enveloped('int64', id)],
+  ['single-text', (id) => `a${id}`, (id) => enveloped('string', `a${id}`), (id) => enveloped('text', `a${id}`)],
+  ['record-subject', (id) => ({ id }), (id, schema) => ({ key: framed(schema, 2 * id) }), (id) => ({ key: { id } })],
+  ['schema-header', (id) => ({ id }), (id, schema) => ({ key: String.fromCharCode(2 * id), headers: [[SCHEMA_HEADER, framed(schema)]] }), (id, schema) => ({ key: framed(schema, 2 * id) })],
+]) {
+  test(`get finds a decoded key whose form the newest keys lack: ${topic}`, async (t) => {
+    const it = await site(t, topic);
+    const schema = await register(`${topic}-Key`, avroOfId('int', topic));
+    const write = (form, ids) => it.write(ids.map((id) => ({ ...form(id, schema), value: id, partition: 0 })));
+    await write(recent, [2]);
+    assert.equal(await it.client.get(topic, named(1)), null);
+    await write(old, [1]);
+    await write(recent, numbers(3, 60));
+    const found = await Promise.all([1, 2, 60].map((id) => it.client.get(topic, named(id))));
+    assert.deepEqual(found.map((record) => record && record.json), [1, 2, null]);
+  });
+}
+
+test('longs of Avro, and the types of Debezium in JSON Schema, compare by their meaning', async (t) => {
+  const it = await site(t, 'registered');
+  const id = await register('registered-Ticket', { properties: { due: { oneOf: [{ type: 'null' }, { type: 'integer', title: 'io.debezium.time.Date', 'connect.type': 'int32' }] } } }, 'JSON');
+  await it.write([20823, 20900].map((due) => ({ key: due, value: framed(id, ...Buffer.from(JSON.stringify({ due }))) })));
+  await register('registered-value', avroOfId('long'));
+  for (const key of ['5', '99007199254740993', IDS[1]]) await it.client.publish('registered', { id: BigInt(key) }, { key, encode: true });
+  const keys = async (json) => (await it.rows({ json })).map((row) => row.key).sort();
+  assert.deepEqual(await keys({ due: { lt: '2027-01-31' } }), ['20823']);
+  assert.deepEqual(await keys({ id: { lt: IDS[0] } }), ['5', '99007199254740993']);
+});
+
+test('a test that cannot hold for the type of its field is reported', async (t) => {
+  const it = await site(t, 'untyped');
+  const logged = t.mock.method(console, 'warn', () => {});
+  const { client, sockets } = page(t, await tokenFor('zoe', [{ topic: 'untyped' }]));
+  const open = (options) => new Promise((resolve) => {
+    const subscription = client.subscribe('untyped', { ...options, onEvent: () => resolve({ subscription, first }) });
+    const first = subscription.next();
+  });
+  const filter = { json: { amount: { gt: 100 } } };
+  const live = await Promise.all([filter, filter, { json: { due: '2027-01-05' } }].map((one) => open({ filter: one })));
+  await it.write({ key: 1, value: { amount: 'Yag=', due: 20823 } });
+  const all = [...live, await open({ filter: { json: { due: { lt: '2027-01-31' } } }, from: 'earliest' })];
+  await until(() => {
+    sockets.at(-1).send('{"type":"ping"}');
+    return all.every(({ subscription }) => subscription.warnings[0]?.code === 'type');
+  });
+  assert.equal(logged.mock.callCount(), all.length);
+  await assert.rejects(it.rows(filter), /json.amount gt 100 cannot hold, because the field is a text/);
+  await assert.rejects(it.rows({ json: { status: new Set(['open']) } }), /of type Set/);
+  assert.equal((await backend('topics/untyped/search', { filter, partitions: [(await client.get('untyped', 1)).partition] })).warnings[0].code, 'type');
+
+  await it.write({ key: 2, value: { amount: '250.00' } });
+  assert.equal((await live[0].first).value.key, '2');
+});
+
+test('a table drops a null, and warns of retention and of a changed key schema', async (t) => {
+  t.mock.method(console, 'warn', () => {});
+  const avro = await Promise.all([undefined, 'a ticket'].map((doc) => register('changed-avro-key', avroOfId('int', doc))));
+  for (const [topic, keys] of [['changed-json', ['int32', 'int64'].map((type) => enveloped(type, { id: 5 }).key)], ['changed-avro', avro.map((id) => framed(id, 10))]]) {
+    const it = await site(t, topic, { 'cleanup.policy': 'delete' });
+    await it.write([...keys.map((key) => ({ key, value: {} })), { key: 22, value: {} }, { key: 22, value: 'null' }]);
+    const table = it.client.table(topic);
+    await table.until(() => table.warnings.length === 2, { signal: AbortSignal.timeout(60_000) });
+    assert.deepEqual([table.warnings.map(({ code }) => code), table.get(22)], [['retention', 'key-schema'], undefined]);
+  }
+});
+
+test('RxJS can change the filter more often than a connection has subscriptions', async (t) => {
+  const it = await site(t, 'switched');
+  await it.write(numbers(0, 130).map((id) => ({ key: id, value: { id } })));
+  const ids = new Subject();
+  await new Promise((resolve, error) => {
+    ids.pipe(switchMap((id) => from(it.client.table('switched', { filter: { json: { id } } })))).subscribe({ next: ([{ json }]) => (json.id === 129 ? resolve() : ids.next(json.id + 1)), error });
+    ids.next(0);
+  });
+});
+
+test('a saved table continues with the changes that it has missed', async (t) => {
+  const it = await site(t, 'saved');
+  await it.write(numbers(0, 4).map((id) => ({ key: id, value: { id } })));
+  const query = { orderBy: '-id', limit: 2, total: true };
+  const first = it.client.table('saved', query);
+  const restore = JSON.parse(JSON.stringify(await first.until(() => first.save())));
+  await it.write({ key: 3, value: null });
+  const second = page(t, await tokenFor('mira', [{ topic: 'saved' }])).client.table('saved', { ...query, restore });
+  await second.until(() => second.total === 3 && !second.get(3));
+  assert.deepEqual(second.rows.map((row) => row.key), ['2', '1']);
+});
+
+test('the client of 0.6.0 keeps its values and filters', async (t) => {
+  const it = await site(t, 'earlier');
+  const { client } = page(t, await tokenFor('zoe', [{ topic: 'earlier' }]), (await released(t, '0.6.0', ['client'])).connect);
+  const ticket = (zip) => ({ schema: { type: 'struct', fields: [{ field: 'due', name: 'io.debezium.time.Date' }] }, payload: { due: 20823, zip } });
+  await it.write(['81000', '91000'].map((key) => ({ key, value: ticket(key) })));
+  const warned = client.subscribe('earlier', { from: 'earliest', filter: { json: { 'payload.zip': true } } }).next();
+  const table = client.table('earlier', { filter: { json: { 'payload.due': { ge: 20823 }, 'payload.zip': { ge: '8', lt: '9' } } } });
+  assert.deepEqual((await table.next()).value.map((row) => row.json), [ticket('81000')]);
+  await client.publish('earlier', ticket(true), { key: '81000' });
+  await until(() => table.size === 0);
+  assert.deepEqual((await warned).value.json, ticket(true));
 });
 
 test('a client whose first handshake fails does not poll while WebSockets work', async (t) => {

@@ -3,16 +3,11 @@
 // With the further argument "0.5.0", it expects a node of that release.
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
-import { gunzipSync } from 'node:zlib';
 import { WebSocket } from 'ws';
 import { connect } from '../../main/web/client.js';
 import { follow } from '../../main/web/feed.js';
-import { NODE, backend, createTopic, numbers, tokenFor, until } from './real-node.js';
+import { NODE, backend, createTopic, numbers, released, tokenFor, until } from './real-node.js';
 
 const IS_OLD_NODE = process.argv[3] === '0.5.0';
 const TABLE = { mode: 'latest-per-key', from: 'earliest' };
@@ -28,15 +23,6 @@ class Blocked {
     queueMicrotask(() => this.onclose({ code: 1006 }));
   }
   close() {}
-}
-
-/** Unpacks and imports the client of 0.5.0. */
-async function released(t) {
-  const dir = mkdtempSync(join(tmpdir(), 'tailrace-client-'));
-  t.after(() => rmSync(dir, { recursive: true }));
-  writeFileSync(join(dir, 'package.json'), '{"type":"module"}');
-  for (const name of ['client', 'fallback', 'feed']) writeFileSync(join(dir, `${name}.js`), gunzipSync(readFileSync(new URL(`released/${name}-0.5.0.js.gz`, import.meta.url))));
-  return { ...(await import(pathToFileURL(join(dir, 'client.js')))), ...(await import(pathToFileURL(join(dir, 'feed.js')))) };
 }
 
 let topics = 0;

@@ -22,6 +22,9 @@ import { Table } from './table.js';
 /** `get` sends a longer key as Base64, which is shorter than escaped text in most scripts. Proxies limit the length of an address. */
 const MAX_TEXT_KEY_CHARS = 500;
 
+/** The node looks for other forms of a key only if it comes as text. */
+const MAX_JSON_KEY_CHARS = 1200;
+
 export class Tailrace {
   #login;
   /** @type {Connection} */
@@ -113,7 +116,8 @@ export class Tailrace {
   async get(topic, key) {
     let encoded = jsonToEncode(key);
     if (encoded === null) throw unwritable("name the key: get(topic, 'mira')");
-    if (typeof encoded === 'string' && encoded.length > MAX_TEXT_KEY_CHARS && /[^\w.-]/.test(encoded)) encoded = bytes(new TextEncoder().encode(encoded));
+    const maxChars = typeof key === 'string' ? MAX_TEXT_KEY_CHARS : MAX_JSON_KEY_CHARS;
+    if (typeof encoded === 'string' && encoded.length > maxChars && /[^\w.-]/.test(encoded)) encoded = bytes(new TextEncoder().encode(encoded));
     const query = new URLSearchParams(typeof encoded === 'string' ? { key: encoded } : { keyBase64: encoded.base64 });
     const { record } = await this.#http.request(topic, `value?${query}`);
     return record ? new Received(record, record.partition) : null;

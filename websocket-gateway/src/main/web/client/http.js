@@ -18,6 +18,8 @@ export class HttpClient {
   #addresses;
   #login;
   #isClosed = false;
+  /** The other origins that have answered only to a request with cookies. @type {Set<string>} */
+  #needCookies = new Set();
 
   /**
    * @param {import('./addresses.js').Addresses} addresses
@@ -67,7 +69,7 @@ export class HttpClient {
     const headers = { ...further, ...(token && { authorization: `Bearer ${token}` }), ...(body && { 'content-type': 'application/json' }) };
     const request = { method: body ? 'POST' : 'GET', headers, body };
     const urls = new Set([this.#addresses.forHttp ?? this.#addresses.current, ...this.#addresses.all]);
-    const attempt = async (url) => fetch(new URL(path, url.replace(/^ws/, 'http')), { ...request, cache: 'no-store', signal: AbortSignal.timeout(REQUEST_MS) });
+    const attempt = async (url) => this.#send(new URL(path, url.replace(/^ws/, 'http')), { ...request, cache: 'no-store', signal: AbortSignal.timeout(REQUEST_MS) });
     // A search is slow on a healthy node too, and too costly to run twice.
     const headStartMs = /^topics\/[^/]+\/search$/.test(path) ? REQUEST_MS : HEAD_START_MS + (body?.length ?? 0) / SLOW_BYTES_PER_MS;
     try {
@@ -77,6 +79,27 @@ export class HttpClient {
     } catch (failure) {
       throw new TailraceError('unavailable', true, `no node responded: ${failure.message}`);
     }
+  }
+
+  /**
+   * A proxy may require the cookies that a WebSocket sends to another origin. They are not the default, as the browser then hides the response unless
+   * the node lists the page's origin.
+   *
+   * @param {URL} url
+   * @param {RequestInit} request
+   */
+  async #send(url, request) {
+    const send = (withCookies) => fetch(url, { ...request, credentials: withCookies ? 'include' : 'same-origin' });
+    const hasCookies = this.#needCookies.has(url.origin);
+    const first = send(hasCookies);
+    if ([undefined, url.origin].includes(globalThis.location?.origin)) return first;
+    const passes = (attempt) => attempt.then(({ status }) => status !== 401 && status !== 403, () => false);
+    if (await passes(first)) return first;
+    const retry = send(!hasCookies);
+    if (!(await passes(retry))) return first;
+    if (hasCookies) this.#needCookies.delete(url.origin);
+    else this.#needCookies.add(url.origin);
+    return retry;
   }
 }
 

@@ -28,6 +28,8 @@ export function subFrame(topic, options, link) {
 }
 
 export class Subscription extends Reader {
+  /** @type {{ code: string, text: string }[]} */
+  warnings = [];
   #topic;
   #options;
   #filter;
@@ -187,6 +189,11 @@ export class Subscription extends Reader {
         else this.fail(new GapError(gap));
         break;
       }
+      case 'warning':
+        if (this.warnings.some(({ code }) => code === frame.code)) break;
+        this.warnings = [...this.warnings, { code: frame.code, text: frame.text }];
+        console.warn(`tailrace: the subscription to ${this.#topic}: ${frame.text}`);
+        break;
       case 'live':
         for (const partition of frame.partitions) if (!this.isDone) this.on({ type: 'state', partition, state: 'live' });
         break;

@@ -191,7 +191,8 @@ function isDigits(it) {
 /** Below, above or equal to 0; NaN if the two cannot be compared. */
 function compare(one, other) {
   const [a, b] = [one, other].map((it) => (typeof it === 'number' || isDigits(it) ? String(it) : it?.source ?? it?.rawJSON));
-  if (a !== undefined && b !== undefined) {
+  const mayBeCodes = [one, other].every((it) => typeof it === 'string' && /^\d{1,15}$/.test(it));
+  if (a !== undefined && b !== undefined && !mayBeCodes) {
     const scaled = (it) => BigInt(it.replace(/\.(\d+)$|$/, (all, fraction = '') => fraction.padEnd(a.length + b.length, '0')));
     const [x, y] = [a, b].map(isDigits(a) && isDigits(b) ? scaled : Number);
     return x < y ? -1 : x > y ? 1 : 0;

@@ -32,6 +32,7 @@ public enum MemoryUse {
     LOGS(Kind.CACHE, 64, Share.of(2), "the state of partitions' logs", "idle logs are unloaded"),
     FETCH_SESSIONS(Kind.CACHE, 512, Share.of(8), "the partitions of consumers", "full fetches"),
     PARSED_SCHEMAS(Kind.CACHE, 512, Share.of(16), "parsed schemas", "they are parsed again"),
+    LAYOUTS(Kind.CACHE, 512, Share.of(64), "Connect's schemas, and the forms of keys", "they are read again"),
     RECENT_READS(Kind.CACHE, 512, Share.of(32).within(0, 64), "reads for browsers that catch up", "they are repeated"),
     KEY_INDEXES(Kind.CACHE, 512, Share.of(32), "the buffers of key indexes", "they are written earlier"),
     KEY_SETS(Kind.CACHE, 512, Share.of(64), "the keys of tables at nodes of 0.6.0", "they are sent again"),

@@ -75,6 +75,9 @@ final class TransportsIT {
     private static int browserPort;
     private static int topics;
 
+    /** A proxy at another origin than the pages. It passes no WebSocket, no request without a cookie, and no body from 9,000 bytes. */
+    private static int firewallPort;
+
     private record Site(int port, boolean hasWebSockets) {}
 
     @BeforeAll
@@ -85,8 +88,15 @@ final class TransportsIT {
                 .findFirst();
         assumeTrue(nginx.isPresent(), "nginx is not installed");
         browserPort = FreePorts.one();
+        int pollingPort = FreePorts.one();
         issuer = TokenIssuer.of(BrokerFixture.start(
-                dir.resolve("data"), "http.authentication", "basic", "http.browser.port", "" + browserPort));
+                dir.resolve("data"),
+                "http.authentication",
+                "basic",
+                "http.browser.port",
+                "" + browserPort,
+                "http.allowed.origins",
+                "http://localhost:" + pollingPort));
         backend = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         backend.createContext("/", TransportsIT::serve);
         backend.start();
@@ -107,12 +117,24 @@ final class TransportsIT {
             SITES.add(Named.of("fallback" + guide.getValue(), new Site(proxy(nginx.get(), blocking), false)));
         }
         String withoutUpgrades = printed.group(1).replaceAll("proxy_set_header (Upgrade|Connection) .*", "");
-        SITES.add(Named.of("long polling", new Site(proxy(nginx.get(), withoutUpgrades), false)));
+        SITES.add(Named.of("long polling", new Site(proxy(nginx.get(), withoutUpgrades, pollingPort), false)));
+        firewallPort = proxy(
+                nginx.get(),
+                withoutUpgrades.replace(
+                        "location / {",
+                        """
+                set $login "$request_method $uri $cookie_login";
+                if ($login ~ "^(GET|POST) /v1/[^ ]* $") { return 403; }
+                if ($content_length ~ "^(9...|.....+)$") { return 403; }
+                location / {"""));
         browser = new Chromium();
     }
 
     private static int proxy(File nginx, String config) throws Exception {
-        int port = FreePorts.one();
+        return proxy(nginx, config, FreePorts.one());
+    }
+
+    private static int proxy(File nginx, String config, int port) throws Exception {
         Path home = Files.createDirectory(dir.resolve("nginx-" + port));
         Files.writeString(
                 home.resolve("nginx.conf"),
@@ -202,6 +224,25 @@ final class TransportsIT {
                 """;
         assertThat(run(site, script))
                 .isEqualTo("[['one','two'],'three','four',true,'four','not-authorized','not-authorized']");
+    }
+
+    @Test
+    void aPageOfAnotherOriginPassesAFirewallThatNeedsACookieAndLimitsBodies() {
+        String script =
+                """
+                document.cookie = 'login=1';
+                Math.random = () => 0; // no backoff
+                const client = connect('http://localhost:PORT/v1/socket', { token: await token({}) });
+                await Promise.all(Array.from({ length: 20 }, (none, n) => client.publish(topic, { n, text: 'x'.repeat(500) }, { key: n })));
+                const large = await client.publish(topic, 'x'.repeat(9000)).catch((error) => error.message);
+                await client.publish(topic, 'small', { key: 'last' });
+                const room = client.subscribe(topic, { from: { last: 1 } });
+                await room.next();
+                const rows = await client.table(topic, { filter: { json: { n: { in: [3, 4] } } }, orderBy: '-n' }).until((all) => all);
+                return [/firewall/.test(large), (await room.older()).records.length, (await client.get(topic, 'last')).value, rows.map((it) => it.key)];
+                """;
+        assertThat(run(SITES.getLast().getPayload(), script.replace("PORT", "" + firewallPort)))
+                .isEqualTo("[true,20,'small',['4','3']]");
     }
 
     /** Clients in one page share the browser's six connections, as those in several tabs do. */

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.gateway.session.KeyScope;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
@@ -93,9 +94,22 @@ public record Grant(
                         .toList();
     }
 
+    /** Returns the keys for display. One that is not UTF-8 appears in Base64. */
     public static List<String> texts(Collection<ByteBuffer> keys) {
         return keys.stream()
-                .map(key -> UTF_8.decode(key.duplicate()).toString())
+                .map(key -> isText(key) ? text(key) : "base64:" + base64(key))
                 .toList();
+    }
+
+    public static boolean isText(ByteBuffer key) {
+        return UTF_8.encode(text(key)).equals(key);
+    }
+
+    public static String text(ByteBuffer key) {
+        return UTF_8.decode(key.duplicate()).toString();
+    }
+
+    public static String base64(ByteBuffer key) {
+        return text(Base64.getEncoder().encode(key.duplicate()));
     }
 }

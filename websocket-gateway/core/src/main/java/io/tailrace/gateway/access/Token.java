@@ -84,6 +84,9 @@ public record Token(
     /** The field that lists the topics if the token names groups. Older releases would allow all groups, so it differs too. */
     private static final String TOPICS_OF_GROUPS = "groupTopics";
 
+    /** The keys that are not UTF-8, in Base64. Older releases ignore the field, and so open fewer records. */
+    private static final String BINARY_KEYS = "binaryKeys";
+
     public Token {
         grants = List.copyOf(grants);
     }
@@ -191,8 +194,20 @@ public record Token(
                 .put("reads", first.reads())
                 .put("writes", first.writes());
         if (keys != null) {
-            fields.put("keys", new JsonArray(Grant.texts(keys.keys())))
+            fields.put(
+                            "keys",
+                            new JsonArray(keys.keys().stream()
+                                    .filter(Grant::isText)
+                                    .map(Grant::text)
+                                    .toList()))
                     .put("beginnings", new JsonArray(Grant.texts(keys.beginnings())));
+            List<String> binary = keys.keys().stream()
+                    .filter(key -> !Grant.isText(key))
+                    .map(Grant::base64)
+                    .toList();
+            if (!binary.isEmpty()) {
+                fields.put(BINARY_KEYS, new JsonArray(binary));
+            }
         }
         if (!first.groups().isEmpty()) {
             fields.put("groups", new JsonArray(first.groups()));
@@ -247,13 +262,24 @@ public record Token(
                         texts(said, limited ? TOPICS_OF_KEYS : hasGroups ? TOPICS_OF_GROUPS : TOPICS),
                         said.getBoolean("reads"),
                         said.getBoolean("writes"),
-                        limited ? KeyScope.of(texts(said, "keys"), texts(said, "beginnings")) : null,
+                        limited ? keys(said) : null,
                         hasGroups ? texts(said, "groups") : List.of()),
                 said.getJsonObject("data", new JsonObject()).encode(),
                 0,
                 said.getLong(KNOWN_REVOCATION, UNKNOWN),
                 Stamp.parse(said.getValue(Stamp.FIELD)),
                 said.getString("account", ""));
+    }
+
+    private static KeyScope keys(JsonObject said) {
+        KeyScope texts = KeyScope.of(texts(said, "keys"), texts(said, "beginnings"));
+        if (!said.containsKey(BINARY_KEYS)) {
+            return texts;
+        }
+        Set<ByteBuffer> keys = new HashSet<>(texts.keys());
+        texts(said, BINARY_KEYS)
+                .forEach(key -> keys.add(ByteBuffer.wrap(Base64.getDecoder().decode(key))));
+        return new KeyScope(keys, texts.beginnings());
     }
 
     private static List<String> texts(JsonObject said, String name) {

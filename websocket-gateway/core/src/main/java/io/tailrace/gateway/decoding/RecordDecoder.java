@@ -49,7 +49,7 @@ public final class RecordDecoder {
             boolean isOwn, boolean isAllowed, @Nullable ParsedSchema parsed, String problem, FieldTypes types) {}
 
     /** An entry is smaller than the text of its schema, and leaves with it. */
-    private static final Map<StoredSchema, FieldTypes> AVRO_TYPES = Collections.synchronizedMap(new WeakHashMap<>());
+    private static final Map<StoredSchema, FieldTypes> TYPES = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final TopicSchemas schemas;
     private final SchemaLookup registry;
@@ -105,6 +105,23 @@ public final class RecordDecoder {
         return key == null && value == null ? null : new Decoded(key, value, null, null);
     }
 
+    /** Returns how the record's key is written; null for a plain key. Throws while its schema is unavailable. */
+    public @Nullable KeyLayout keyLayout(Record record) {
+        ByteBuffer key = record.key();
+        ByteBuffer header = header(record, SchemaFrame.KEY_HEADER);
+        Decoded.Part part = isUsed ? decode(keySubject, header, key) : null;
+        if (part == null) {
+            return KeyLayout.ofJson(key);
+        }
+        if (part.isPending()) {
+            throw new IllegalStateException("cannot decode offset " + record.offset() + ": " + part.error());
+        }
+        SchemaType type = part.format();
+        return type == null || part.json() == null
+                ? null
+                : new KeyLayout.Registered(part.id(), frame(type, header, key).messageIndex(), header != null);
+    }
+
     private static Decoded.@Nullable Part number(NumberFormat format, @Nullable ByteBuffer bytes) {
         Number number = bytes == null ? null : format.read(bytes);
         if (number == null) {
@@ -155,9 +172,11 @@ public final class RecordDecoder {
                     FieldTypes.NONE);
         }
         try {
-            FieldTypes types = schema.type() == SchemaType.AVRO
-                    ? AVRO_TYPES.computeIfAbsent(schema, it -> FieldTypes.ofAvro(it.text()))
-                    : FieldTypes.NONE;
+            FieldTypes types = TYPES.computeIfAbsent(schema, it -> switch (it.type()) {
+                case AVRO -> FieldTypes.ofAvro(it.text());
+                case JSON -> FieldTypes.ofJsonSchema(it.text());
+                case PROTOBUF -> FieldTypes.NONE;
+            });
             return new Resolved(isOwn, true, registry.parseNow(schema), "", types);
         } catch (RegistryException unusable) {
             return new Resolved(
@@ -188,12 +207,14 @@ public final class RecordDecoder {
     }
 
     static String toJson(ParsedSchema schema, @Nullable ByteBuffer header, ByteBuffer bytes) {
-        SchemaFrame frame = header == null
-                ? SchemaFrame.read(schema.type(), bytes)
-                : SchemaFrame.read(schema.type(), header, bytes);
+        SchemaFrame frame = frame(schema.type(), header, bytes);
         int limit = Math.clamp(
                 (long) JSON_PER_STORED_BYTE * bytes.remaining(), MIN_JSON_LIMIT, ParsedSchema.MAX_JSON_LENGTH);
         return schema.toJson(frame.payload(), frame.messageIndex(), limit);
+    }
+
+    private static SchemaFrame frame(SchemaType type, @Nullable ByteBuffer header, ByteBuffer bytes) {
+        return header == null ? SchemaFrame.read(type, bytes) : SchemaFrame.read(type, header, bytes);
     }
 
     private static Decoded.Part failed(int id, String error) {

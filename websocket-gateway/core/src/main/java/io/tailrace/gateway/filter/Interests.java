@@ -6,6 +6,7 @@ import io.tailrace.gateway.batch.KeyIndex;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.apache.kafka.common.record.internal.Record;
@@ -53,11 +54,17 @@ public final class Interests {
         private final Map<View, Interest> byView = new ConcurrentHashMap<>(2);
         private final FilterIndex<Interest> index = new FilterIndex<>();
 
+        /** New views, which see their first records also if these are no candidates. Most leave after one. */
+        private final Set<View> examining = ConcurrentHashMap.newKeySet(1);
+
         void add(View view, int loop) {
             Interest interest = byView.computeIfAbsent(view, Interest::new);
             interest.add(loop);
             if (interest.times == 1) {
                 index.add(view, interest);
+                if (view.examinesTypes()) {
+                    examining.add(view);
+                }
             }
         }
 
@@ -66,6 +73,7 @@ public final class Interests {
             if (known != null && --known.times == 0) {
                 byView.remove(view);
                 index.remove(view, known);
+                examining.remove(view);
             }
         }
 
@@ -75,6 +83,18 @@ public final class Interests {
 
         void show(Record record, Matches shown) {
             index.forEachCandidate(record, interest -> interest.show(record, shown));
+            if (!examining.isEmpty()) {
+                examining.removeIf(view -> finishesExamining(view, record));
+            }
+        }
+
+        private static boolean finishesExamining(View view, Record record) {
+            try {
+                view.examineTypes(record);
+                return !view.examinesTypes();
+            } catch (IllegalStateException undecided) {
+                return true; // The view was a candidate, and its subscribers get the error.
+            }
         }
     }
 

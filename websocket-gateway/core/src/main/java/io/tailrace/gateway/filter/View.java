@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ public final class View {
     /** The view of subscribers that receive whole batches as they are stored, without a filter. */
     public static final View STORED = all(Encoding.STORED);
 
+    /** The code with which clients get a {@link #typeWarning}. */
+    public static final String TYPE_WARNING = "type";
+
     private static final ByteBuffer JSON_NULL = ByteBuffer.wrap("null".getBytes(UTF_8));
 
     private final Encoding encoding;
@@ -40,6 +44,9 @@ public final class View {
     private final @Nullable TopicSchemas schemas;
     private final int hash;
     private final boolean showsAll;
+
+    /** Not part of the view's identity. Copies of the view have none. */
+    private final @Nullable TypeWatch watch;
 
     public View(Encoding encoding, Filter filter) {
         this(encoding, filter, false);
@@ -55,6 +62,16 @@ public final class View {
     }
 
     private View(Encoding encoding, Filter filter, boolean packed, @Nullable TopicSchemas schemas) {
+        this(encoding, filter, packed, schemas, null);
+    }
+
+    private View(
+            Encoding encoding,
+            Filter filter,
+            boolean packed,
+            @Nullable TopicSchemas schemas,
+            @Nullable TypeWatch watch) {
+        this.watch = watch;
         this.schemas = schemas;
         this.encoding = encoding;
         this.filter = filter;
@@ -73,6 +90,39 @@ public final class View {
     /** Returns a copy of this view with another filter. */
     public View with(Filter other) {
         return new View(encoding, other, packed, schemas);
+    }
+
+    /** Returns an equal view that has a {@link #typeWarning} for the records that it tests. */
+    public View watched() {
+        return filter.fields().isEmpty() ? this : new View(encoding, filter, packed, schemas, TypeWatch.of(this));
+    }
+
+    /** Like {@link #watched()}, for the records that any equal view of this topic tests. */
+    public View watched(Uuid topic) {
+        return filter.fields().isEmpty()
+                ? this
+                : new View(encoding, filter, packed, schemas, TypeWatch.shared(topic, this));
+    }
+
+    /** Returns a text for the client if the first records had a field only in a type for which its test cannot hold. */
+    public @Nullable String typeWarning() {
+        return watch == null ? null : watch.warning();
+    }
+
+    boolean examinesTypes() {
+        return watch != null && watch.needsRecords();
+    }
+
+    /** Examines a record that an index may keep from {@link #shows}. */
+    void examineTypes(Record record) {
+        if (watch == null || !watch.needsRecords()) {
+            return;
+        }
+        if (keyFits(record.key()) && headersFit(record.headers())) {
+            watch.examine(field -> fields(record, field));
+        } else {
+            watch.skip();
+        }
     }
 
     @Nullable
@@ -193,11 +243,15 @@ public final class View {
         for (FieldTest test : filter.fields()) {
             Value value = isComparable(parsed, test) ? Value.MISSING : sortValue(parsed, test.field());
             if (!value.isNull() && !value.equals(Value.MISSING)) {
-                return "the test " + test + " cannot hold, because the field is " + value.typeName()
-                        + "; compare it in that form, or write the records with a schema that names its type";
+                return mismatch(test, value.typeName());
             }
         }
         return null;
+    }
+
+    static String mismatch(FieldTest test, String type) {
+        return "the test " + test + " cannot hold, because the field is " + type
+                + "; compare it in that form, or write the records with a schema that names its type";
     }
 
     private Fields fields(Record record, Field field) {
@@ -218,6 +272,7 @@ public final class View {
             return true;
         }
         Record parsed = parsed(record);
+        examineTypes(parsed);
         for (FieldTest test : filter.fields()) {
             if (!fields(parsed, test.field()).anyMatch(test.field(), test::holdsFor)) {
                 return false;

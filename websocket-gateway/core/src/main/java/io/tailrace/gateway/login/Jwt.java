@@ -13,6 +13,7 @@ import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.JsonFields;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Base64;
@@ -128,8 +129,14 @@ public final class Jwt {
         JsonObject json = JsonObject.of("topic", grant.topic(), "access", access);
         if (grant.keys() != null) {
             JsonArray keys = new JsonArray();
-            Grant.texts(grant.keys().keys())
-                    .forEach(key -> keys.add(key.endsWith("*") ? JsonObject.of("key", key) : key));
+            for (ByteBuffer key : grant.keys().keys()) {
+                String text = Grant.text(key);
+                if (Grant.isText(key)) {
+                    keys.add(text.endsWith("*") ? JsonObject.of("key", text) : text);
+                } else {
+                    keys.add(JsonObject.of("base64", Grant.base64(key)));
+                }
+            }
             Grant.texts(grant.keys().beginnings()).forEach(prefix -> keys.add(prefix + "*"));
             json.put("keys", keys);
         }

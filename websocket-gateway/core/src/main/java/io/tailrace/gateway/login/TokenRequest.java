@@ -9,12 +9,15 @@ import io.tailrace.gateway.wire.ClientFrames;
 import io.tailrace.gateway.wire.JsonFields;
 import io.tailrace.gateway.wire.PresenceJson;
 import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request for a token, or the claims of one that a backend has signed.
@@ -142,32 +145,31 @@ public record TokenRequest(
 
     /**
      * Parses the record keys that a token allows. A string is an exact key, or a prefix if it ends with an asterisk. An
-     * object such as {@code {"key": "a*"}} is always an exact key, for keys that really end with an asterisk. An
-     * empty list allows no key.
+     * object such as {@code {"key": "a*"}} is always an exact key, for keys that really end with an asterisk. So is
+     * {@code {"base64": …}}, alone or as that object's key. An empty list allows no key.
      */
     private static KeyScope keys(List<?> entries) {
-        Set<String> whole = new LinkedHashSet<>();
-        Set<String> begun = new LinkedHashSet<>();
+        Set<ByteBuffer> whole = new LinkedHashSet<>();
+        Set<ByteBuffer> begun = new LinkedHashSet<>();
         for (Object one : entries) {
             if (one instanceof String text && text.endsWith("*")) {
-                begun.add(text.substring(0, text.length() - 1));
+                begun.add(key(text.substring(0, text.length() - 1)));
+            } else if (one instanceof JsonObject object && !object.containsKey("base64")) {
+                whole.add(key(new JsonFields(object).only(Set.of("key")).any("key")));
             } else {
-                whole.add(
-                        one instanceof JsonObject object
-                                ? new JsonFields(object).only(Set.of("key")).text("key")
-                                : key(one));
+                whole.add(key(one));
             }
         }
-        if (utf8Bytes(whole) + utf8Bytes(begun) > MAX_KEY_BYTES) {
+        if (bytes(whole) + bytes(begun) > MAX_KEY_BYTES) {
             throw new BadFrameException("\"keys\" are too long for a token; end them with * to stand for many");
         }
-        return KeyScope.of(whole, begun);
+        return new KeyScope(whole, begun);
     }
 
-    private static int utf8Bytes(Set<String> texts) {
+    private static int bytes(Set<ByteBuffer> keys) {
         int bytes = 0;
-        for (String text : texts) {
-            bytes += text.getBytes(StandardCharsets.UTF_8).length;
+        for (ByteBuffer key : keys) {
+            bytes += key.remaining();
         }
         return bytes;
     }
@@ -180,11 +182,21 @@ public record TokenRequest(
         return names;
     }
 
-    private static String key(Object one) {
+    private static ByteBuffer key(@Nullable Object one) {
         if (one instanceof String text) {
-            return text;
+            return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
         }
-        throw new BadFrameException("\"keys\" must be a list of texts, or of objects like {\"key\": \"mira\"}");
+        if (one instanceof JsonObject object
+                && object.size() == 1
+                && object.getValue("base64") instanceof String text) {
+            try {
+                return ByteBuffer.wrap(Base64.getDecoder().decode(text));
+            } catch (IllegalArgumentException notBase64) {
+                throw new BadFrameException("one of the \"keys\" is not base64");
+            }
+        }
+        throw new BadFrameException(
+                "\"keys\" must be a list of texts, or of objects like {\"key\": \"mira\"} and {\"base64\": \"AMg=\"}");
     }
 
     private static String name(String field, Object name) {

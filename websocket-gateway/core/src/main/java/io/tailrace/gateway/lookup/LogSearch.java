@@ -120,9 +120,16 @@ public final class LogSearch {
      * @param matches the records found, all with their JSON
      * @param rest where to continue; empty if the search is complete
      * @param unread partitions that could not be read
+     * @param typeWarning why nothing has matched, if the type of a field is the cause
      */
     public record Answer(
-            List<Match> matches, List<Range> rest, long records, long bytes, long remaining, Set<Integer> unread) {}
+            List<Match> matches,
+            List<Range> rest,
+            long records,
+            long bytes,
+            long remaining,
+            Set<Integer> unread,
+            @Nullable String typeWarning) {}
 
     /**
      * The ranges to search.
@@ -322,7 +329,14 @@ public final class LogSearch {
                 whole.add(match);
                 size += match.json().length();
             }
-            return Future.succeededFuture(new Answer(whole, plan.rest(), records, bytes, plan.remaining(), unread));
+            return Future.succeededFuture(new Answer(
+                    whole,
+                    plan.rest(),
+                    records,
+                    bytes,
+                    plan.remaining(),
+                    unread,
+                    whole.isEmpty() ? scan.typeWarning() : null));
         }
 
         private static long sizeOf(List<Match> matches) {

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -143,6 +144,40 @@ public final class History {
                             .compose(consumer)
                             .onComplete(any -> found.memory.close());
                 });
+    }
+
+    /**
+     * Passes records to the request's scan, oldest first, until the time is over. The scan must match none. Resolves to
+     * true if it has reached the end of each partition.
+     *
+     * @param progress the next offset of each partition, which this call advances
+     */
+    public Future<Boolean> scanOn(Request request, ConcurrentMap<Integer, Long> progress) {
+        LineKey key = new LineKey(request.topic().id(), false);
+        Line line = lines.computeIfAbsent(key, first -> new Line());
+        long queriesAtArrival = line.queries;
+        long deadlineNs = System.nanoTime() + LOOKUP_NS;
+        return inTurn(key, line, () -> line.ranges(request, queriesAtArrival).compose(ranges -> {
+            List<Range> open = ranges.stream()
+                    .map(it -> it.since(progress.getOrDefault(it.partition(), 0L)))
+                    .toList();
+            SearchPlan plan = new SearchPlan(false, open, request.count());
+            LogSearch.Bounds bounds = new LogSearch.Bounds(deadlineNs - System.nanoTime(), MEMORY.answerBytes());
+            return reserve(request)
+                    .compose(share -> context.succeededFuture()
+                            .compose(now ->
+                                    loop.search().run(request.topic(), plan, request.scan(), 1, bounds, Map.of()))
+                            .onComplete(any -> share.close()))
+                    .map(answer -> {
+                        Map<Integer, Long> reached = new HashMap<>();
+                        open.forEach(it -> reached.put(it.partition(), it.until()));
+                        answer.rest().forEach(it -> reached.put(it.partition(), it.from()));
+                        reached.keySet().removeAll(answer.unread());
+                        reached.forEach((partition, offset) -> progress.merge(partition, offset, Math::max));
+                        return answer.rest().isEmpty()
+                                && reached.size() == request.partitions().size();
+                    });
+        }));
     }
 
     /** @param lacksPartition true if a partition was unavailable */

@@ -5,6 +5,7 @@ import io.netty.util.internal.PlatformDependent;
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.memory.MemoryUse;
+import io.tailrace.gateway.value.Fields;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.LocalMap;
 import io.vertx.core.shareddata.Shareable;
@@ -97,6 +98,7 @@ public final class GatewayMemory implements Shareable {
         if (map(vertx).putIfAbsent(KEY, memory) != null) {
             throw new IllegalStateException("this Vert.x instance already has a memory plan");
         }
+        Fields.chargeCacheTo(plan.account(MemoryUse.LAYOUTS));
         return memory;
     }
 

@@ -18,11 +18,12 @@ import io.vertx.core.buffer.Buffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans stored batches for the records that match a search. Instances are immutable; {@link #run} decompresses records,
+ * Scans stored batches for the records that match a search. Instances are thread-safe; {@link #run} decompresses records,
  * so it must run on a worker thread.
  */
 public final class SearchScan {
@@ -44,6 +45,9 @@ public final class SearchScan {
     /** Whether each match is encoded as a chunk for a subscriber; otherwise it is encoded as a JSON object. */
     private final boolean chunks;
 
+    /** A further test of the records that pass the filter. */
+    private final Predicate<Record> test;
+
     /** Creates a scan for a subscriber, with that subscriber's filter and encoding. */
     public SearchScan(View view) {
         this.view = view;
@@ -51,6 +55,17 @@ public final class SearchScan {
         this.text = null;
         this.preview = SearchRequest.WHOLE;
         this.chunks = !view.showsBatches();
+        this.test = record -> true;
+    }
+
+    /** Creates a scan for the node itself, whose matches have no keys and values. The test runs on workers, one at a time. */
+    public SearchScan(Filter filter, Predicate<Record> test) {
+        this.view = new View(Encoding.EVENTS, filter);
+        this.undecoded = null;
+        this.text = null;
+        this.preview = 0;
+        this.chunks = false;
+        this.test = test;
     }
 
     /**
@@ -73,11 +88,12 @@ public final class SearchScan {
      */
     public SearchScan(
             Filter filter, @Nullable String text, int preview, boolean binary, @Nullable TopicSchemas schemas) {
-        this.view = new View(Encoding.EVENTS, filter).decodedBy(schemas);
+        this.view = new View(Encoding.EVENTS, filter).decodedBy(schemas).watched();
         this.undecoded = binary ? new View(Encoding.EVENTS, filter.withoutFields()).decodedBy(schemas) : null;
         this.text = TextTest.of(text);
         this.preview = preview;
         this.chunks = false;
+        this.test = record -> true;
     }
 
     /**
@@ -164,7 +180,7 @@ public final class SearchScan {
             bytes += record.sizeInBytes();
             lastMs = Math.max(0, record.timestamp());
             firstMs = records == 1 ? lastMs : firstMs;
-            if (fits(record)) {
+            if (fits(record) && test.test(record)) {
                 Buffer json = foundBytes < part.roomBytes() ? encoded(record) : null;
                 foundBytes +=
                         json == null ? Encoding.objectBytes(record, view.decoded(record), preview) : json.length();
@@ -182,6 +198,11 @@ public final class SearchScan {
             writer.add(record, Encoding.payload(record));
             return writer.take(Position.at(record.offset() + 1)).body();
         }
+    }
+
+    /** See {@link View#typeWarning}. */
+    public @Nullable String typeWarning() {
+        return view.typeWarning();
     }
 
     public Filter filter() {

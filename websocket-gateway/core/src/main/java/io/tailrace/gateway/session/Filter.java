@@ -33,6 +33,9 @@ public record Filter(
     /** The entries of an operand in an index of filters. */
     private static final long INDEXED_BYTES = 200;
 
+    /** The state from which a subscription is warned of a field's type. */
+    private static final long WATCH_BYTES = 200;
+
     public Filter {
         headers = List.copyOf(headers);
         fields = List.copyOf(fields);
@@ -148,7 +151,7 @@ public record Filter(
                 bytes += operand.heapBytes() + (test.isEquality() ? INDEXED_BYTES : 0);
             }
         }
-        return bytes;
+        return bytes + (fields.isEmpty() ? 0 : WATCH_BYTES);
     }
 
     /** Restricts the filter to some keys. Returns null if no record could match. */

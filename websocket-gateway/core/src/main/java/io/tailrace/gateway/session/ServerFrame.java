@@ -130,6 +130,8 @@ public sealed interface ServerFrame {
 
     record State(long id, int partition, PartitionState state) implements ServerFrame {}
 
+    record Warning(long id, String code, String text) implements ServerFrame {}
+
     record Unsubscribed(long id) implements ServerFrame {}
 
     /**

@@ -25,6 +25,9 @@ public interface Outlet {
 
     void state(int partition, PartitionState state);
 
+    /** Tells a developer why the subscription may not do what they expect. It continues. */
+    void warn(String code, String text);
+
     /** Reports that the topic was deleted, which has ended the subscription. */
     void gone();
 

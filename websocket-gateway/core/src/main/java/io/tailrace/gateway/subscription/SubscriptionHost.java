@@ -79,6 +79,9 @@ public final class SubscriptionHost implements TailMember, Delivery {
     private boolean opened;
     private boolean left;
 
+    /** True once the client has had a record or a warning, so that it need not wonder why nothing comes. */
+    private boolean isExplained;
+
     /** The partitions that the client has chosen, and the topic's number of partitions when they were last resolved. */
     private Partitions followed = Partitions.ALL;
 
@@ -270,6 +273,15 @@ public final class SubscriptionHost implements TailMember, Delivery {
             reportedSum = sum;
             outlet.advanced(positions);
         }
+        warnOfTypes();
+    }
+
+    private void warnOfTypes() {
+        String warning = isExplained || !confirmed || machine.isReading() ? null : view.typeWarning();
+        if (warning != null) {
+            isExplained = true;
+            outlet.warn(View.TYPE_WARNING, warning);
+        }
     }
 
     private static long sumOfOffsets(Map<Integer, Position> positions) {
@@ -459,7 +471,10 @@ public final class SubscriptionHost implements TailMember, Delivery {
             case SubscriptionEffect.Deliver<Buffer> it -> deliver(it.partition(), it.chunk());
             case SubscriptionEffect.SendGap<Buffer> it ->
                 outlet.gap(it.partition(), it.fromOffset(), it.toOffset(), it.reason());
-            case SubscriptionEffect.TellState<Buffer> it -> outlet.state(it.partition(), it.state());
+            case SubscriptionEffect.TellState<Buffer> it -> {
+                outlet.state(it.partition(), it.state());
+                warnOfTypes();
+            }
             case SubscriptionEffect.RetryLater<Buffer> it -> {
                 long mostMs = Math.min(MAX_RETRY_MS, RETRY_MS << Math.min(10, it.attempt()));
                 long delayMs = ThreadLocalRandom.current().nextLong(RETRY_MS, mostMs);
@@ -480,6 +495,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
     }
 
     private void deliver(int partition, Chunk<Buffer> chunk) {
+        isExplained = true;
         outlet.deliver(partition, chunk);
         loop.metrics()
                 .delivered(chunk.recordCount(), chunk.bytes(), machine.credit().isLeft());

@@ -3,6 +3,7 @@ package io.tailrace.gateway.value;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -20,10 +21,15 @@ final class Envelope {
 
     private static final byte[] START = "{\"schema\":".getBytes(UTF_8);
     private static final int MAX_CACHED = 128;
-    private static final int MAX_CACHED_BYTES = 512 * 1024;
+    private static final int MAX_HEAD_BYTES = 512 * 1024;
 
     /** The oldest first. Writers hold its monitor. */
     private static final List<Envelope> CACHE = new CopyOnWriteArrayList<>();
+
+    /** The cache takes at most half of this account. The cache's monitor guards both fields. */
+    private static MemoryAccount account = MemoryAccount.fixed(4 << 20);
+
+    private static long chargedBytes;
 
     private final byte[] head;
     final FieldTypes types;
@@ -78,18 +84,40 @@ final class Envelope {
                 || (json.isObject(schema) && json.child(schema, "type") == JsonBytes.NONE)) {
             return null;
         }
-        if (payload > MAX_CACHED_BYTES) {
+        if (payload > MAX_HEAD_BYTES) {
             return null; // The tree of such a schema would take many megabytes for each record.
         }
         Envelope parsed = new Envelope(Arrays.copyOf(json.bytes, payload), FieldTypes.ofConnect(json.source(schema)));
         synchronized (CACHE) {
             CACHE.removeIf(it -> Arrays.equals(it.head, parsed.head));
             CACHE.add(parsed);
-            while (CACHE.size() > MAX_CACHED
-                    || CACHE.stream().mapToInt(Envelope::payloadAt).sum() > MAX_CACHED_BYTES) {
-                CACHE.removeFirst();
-            }
+            trim();
         }
         return parsed;
+    }
+
+    static void chargeTo(MemoryAccount next) {
+        synchronized (CACHE) {
+            CACHE.clear();
+            trim();
+            account = next;
+        }
+        next.onExcess(Envelope::trim);
+    }
+
+    private static void trim() {
+        synchronized (CACHE) {
+            long bytes = CACHE.stream().mapToLong(Envelope::heapBytes).sum();
+            while (CACHE.size() > MAX_CACHED || bytes > account.limitBytes() / 2) {
+                bytes -= CACHE.removeFirst().heapBytes();
+            }
+            account.add(bytes - chargedBytes);
+            chargedBytes = bytes;
+        }
+    }
+
+    /** The types take at most twice the size of their text. */
+    private long heapBytes() {
+        return 100 + 3L * head.length;
     }
 }

@@ -41,6 +41,33 @@ public final class FieldTypes {
         return schema.contains("connect.name") ? avro(parse(schema), new HashMap<>(), 0) : NONE;
     }
 
+    /** Reads the titles that Connect's converter for JSON Schema adds. */
+    public static FieldTypes ofJsonSchema(String schema) {
+        return schema.contains("connect.type") ? jsonSchema(parse(schema), 0) : NONE;
+    }
+
+    private static FieldTypes jsonSchema(@Nullable Object json, int depth) {
+        if (!(json instanceof JsonObject schema) || depth > MAX_DEPTH) {
+            return NONE;
+        }
+        if (schema.getValue("oneOf") instanceof JsonArray union) {
+            List<Object> branches = union.stream()
+                    .filter(it -> it instanceof JsonObject branch && !"null".equals(branch.getValue("type")))
+                    .toList();
+            return branches.size() == 1 ? jsonSchema(branches.getFirst(), depth + 1) : NONE;
+        }
+        Map<String, FieldTypes> children = new HashMap<>();
+        if (schema.getValue("properties") instanceof JsonObject properties) {
+            properties.forEach(it -> children.put(it.getKey(), jsonSchema(it.getValue(), depth + 1)));
+        } else {
+            children.put(
+                    Field.ANY,
+                    jsonSchema(schema.getValue("items", schema.getValue("additionalProperties")), depth + 1));
+        }
+        children.values().removeIf(FieldTypes::isEmpty);
+        return of(schema.getValue("title"), schema.getValue("connect.parameters"), Map.copyOf(children));
+    }
+
     private static @Nullable Object parse(String schema) {
         try {
             return Json.decodeValue(schema);

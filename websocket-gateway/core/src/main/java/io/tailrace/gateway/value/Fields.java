@@ -3,6 +3,8 @@ package io.tailrace.gateway.value;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.vertx.core.json.Json;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -60,6 +62,11 @@ public final class Fields {
         return envelope == null
                 ? new Fields(json, root, root, types)
                 : new Fields(json, root, envelope.payloadAt(), envelope.types);
+    }
+
+    /** Sets the account of the cached envelopes. The nodes of one process share them, and the newest node pays. */
+    public static void chargeCacheTo(MemoryAccount account) {
+        Envelope.chargeTo(account);
     }
 
     /** Reads only the first bytes. */
@@ -160,13 +167,47 @@ public final class Fields {
         return true;
     }
 
+    /** Returns this key with one constant for the values of each type; null unless it is an object. */
+    public @Nullable ByteBuffer withPlaceholders() {
+        if (root == JsonBytes.NONE || !json.isObject(root)) {
+            return null;
+        }
+        Rewrite out = new Rewrite(0);
+        if (json.isObject(content)) {
+            for (JsonBytes.Children it = json.children(content); it.next(); ) {
+                out.replace(it.at, placeholder(it.at));
+            }
+        } else {
+            out.replace(content, placeholder(content));
+        }
+        return out.finish(json.bytes.length);
+    }
+
+    /** Each is valid for the logical types that are stored so. */
+    private String placeholder(int at) {
+        return switch (json.bytes[at]) {
+            case '"' -> "\"AA==\"";
+            case '{' -> "{\"scale\":0,\"value\":\"AA==\"}";
+            default -> "0";
+        };
+    }
+
     /**
      * Returns the bytes that the writer of this key would write for another: with the same envelope, spaces and order.
-     * Returns null unless both are objects with the same names.
+     * Returns null unless both are objects with the same names, or this is a single value in an envelope.
      *
+     * @param text the other key as JSON, or a string without its quotes
      * @throws IllegalArgumentException if a field has a logical type, and the other key lacks its stored form
      */
-    public @Nullable ByteBuffer withValuesOf(Fields other) {
+    public @Nullable ByteBuffer withValuesOf(String text) {
+        Fields other = of(UTF_8.encode(text));
+        if (hasEnvelope() && !json.isObject(content)) {
+            boolean isString = other.root == JsonBytes.NONE || (json.bytes[content] == '"' && !other.hasEnvelope());
+            other = isString ? of(UTF_8.encode(Json.encode(text))) : other;
+            Rewrite out = new Rewrite(0);
+            out.replace(content, storedForm(content, types, other, other.content));
+            return out.finish(json.bytes.length);
+        }
         if (root == JsonBytes.NONE
                 || other.root == JsonBytes.NONE
                 || !json.isObject(content)
@@ -183,21 +224,24 @@ public final class Fields {
             if (at == null) {
                 return null;
             }
-            Value own = json.value(it.at);
-            Value value = other.json.value(at);
-            FieldTypes type = types.child(it.name());
-            boolean isLogical =
-                    type.read(other.json, at) == null || (own.asString() != null && value.asNumber() != null);
-            if (isLogical && !other.hasEnvelope() && type.read(json, it.at) != null) {
-                throw new IllegalArgumentException("the field \"" + it.name()
-                        + "\" of the key is a decimal or a time; name the record by its \"key\" or \"keyJson\"");
-            }
-            String digits = own.asNumber() != null && own.asString() == null && value.asNumber() != null
-                    ? value.asString()
-                    : null;
-            out.replace(it.at, digits == null ? other.json.source(at) : digits);
+            out.replace(it.at, storedForm(it.at, types.child(it.name()), other, at));
         }
         return given.isEmpty() ? out.finish(json.bytes.length) : null;
+    }
+
+    /** Returns the JSON of another key's value, with digits in the type that they have in this key. */
+    private String storedForm(int at, FieldTypes type, Fields other, int otherAt) {
+        Value own = json.value(at);
+        Value value = other.json.value(otherAt);
+        boolean isLogical =
+                type.read(other.json, otherAt) == null || (own.asString() != null && value.asNumber() != null);
+        if (isLogical && !other.hasEnvelope() && type.read(json, at) != null) {
+            throw new IllegalArgumentException(
+                    "the key has a decimal or a time; name the record by its \"key\" or \"keyJson\"");
+        }
+        String digits =
+                own.asNumber() != null && own.asString() == null && value.asNumber() != null ? value.asString() : null;
+        return digits == null ? other.json.source(otherAt) : digits;
     }
 
     /** A copy of the JSON in which some values are replaced, from left to right. */

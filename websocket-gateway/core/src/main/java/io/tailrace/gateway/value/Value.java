@@ -170,7 +170,7 @@ public final class Value implements Comparable<Value> {
 
     /** Returns -1, 0, 1 or {@link #UNORDERED}. */
     public int compareWith(Value operand) {
-        if (exact != null && operand.exact != null) {
+        if (exact != null && operand.exact != null && !(mayBeCode() && operand.mayBeCode())) {
             return isString || operand.isString
                     ? exact.compareTo(operand.exact)
                     : Objects.requireNonNull(rounded).compareTo(operand.rounded);
@@ -189,8 +189,24 @@ public final class Value implements Comparable<Value> {
         return isString && operand.isString ? Integer.signum(text.compareTo(operand.text)) : UNORDERED;
     }
 
+    /**
+     * Returns true for digits such as a postcode or "20270105", of which filters select ranges by their first places. A
+     * page can name such a short number as a number.
+     */
+    private boolean mayBeCode() {
+        return isString && text.length() <= DOUBLE_DIGITS && text.indexOf('.') < 0 && !text.startsWith("-");
+    }
+
+    /** Returns false if the operand's type alone rules out a match. */
+    public boolean isComparableWith(Value operand) {
+        return kind == operand.kind
+                || operand.isNull()
+                || compareWith(operand) != UNORDERED
+                || (stored != null && stored.isComparableWith(operand));
+    }
+
     public boolean startsWith(Value operand) {
-        return isString && text.startsWith(operand.text);
+        return (isString && text.startsWith(operand.text)) || (stored != null && stored.startsWith(operand));
     }
 
     /** Adds the keys for a hash table. A value and an operand that it {@link #matches} have at least one in common. */

@@ -71,6 +71,8 @@ public final class ServerFrames {
                         .put("id", it.id())
                         .put("partition", it.partition())
                         .put("state", it.state().text());
+            case ServerFrame.Warning it ->
+                type("warning").put("id", it.id()).put("code", it.code()).put("text", it.text());
             case ServerFrame.Unsubscribed it -> type("unsubbed").put("id", it.id());
             case ServerFrame.Present it ->
                 type("present")

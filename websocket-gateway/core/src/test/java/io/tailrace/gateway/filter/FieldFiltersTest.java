@@ -10,6 +10,7 @@ import io.tailrace.gateway.wire.Filters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -47,6 +48,10 @@ final class FieldFiltersTest {
             5                           | {'lt':'1541815603606036481'} | true
             '99007199254740993'         | {'lt':'1541815603606036481'} | true
             1                           | {'ne':'1'}                   | false
+            '81000'                     | {'ge':'8','lt':'9'}          | true
+            '20270105'                  | {'lt':'2028'}                | true
+            '9'                         | {'lt':10}                    | true
+            '9'                         | {'lt':'1541815603606036481'} | true
             '1.10'                      | '1.1'                        | false
             '007'                       | 7                            | false
             'true'                      | true                         | false
@@ -80,6 +85,7 @@ final class FieldFiltersTest {
             'after.amount':{'gt':100}                  | false
             'payload.after.amount':{'gt':'7'}          | true
             'payload.after.amount':'B8Y='              | true
+            'payload.after.amount':{'prefix':'B8'}     | true
             'after.rate':-0.001                        | true
             'payload.after.rate.scale':3               | true
             'after.due':{'lt':'2027-01-31'}            | true
@@ -119,6 +125,21 @@ final class FieldFiltersTest {
                 .doesNotContain("20823");
         assertThat(view.typeMismatch(record("k", "{'after':{'due':null}}"))).isNull();
         assertThat(view.typeMismatch(record("k", TICKET))).isNull();
+    }
+
+    @Test
+    void equalViewsShareAWarningUntilARecordHasASuitableType() {
+        Uuid topic = new Uuid(1, 2);
+        View filter = view("{'json':{'due':'2027-01-05'}}");
+        View second = filter.watched(topic);
+        filter.watched(topic).shows(record("k", "{'due':20823}"));
+
+        assertThat(second.typeWarning()).contains("json.due eq", "a number");
+        assertThat(filter.watched(new Uuid(1, 3)).typeWarning()).isNull();
+
+        second.shows(record("k", "{'due':'2027-01-06'}"));
+        second.shows(record("k", "{'due':20823}"));
+        assertThat(second.typeWarning()).isNull();
     }
 
     @Test

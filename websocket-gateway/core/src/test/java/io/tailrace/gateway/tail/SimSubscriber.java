@@ -161,6 +161,11 @@ final class SimSubscriber implements Outlet {
     }
 
     @Override
+    public void warn(String code, String text) {
+        throw new AssertionError(text);
+    }
+
+    @Override
     public void gone() {
         faults.add("gone");
     }

@@ -4,6 +4,7 @@ package io.tailrace.gateway.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.memory.MemoryAccount;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
@@ -97,6 +98,21 @@ final class FieldsTest {
 
         assertThat(Fields.of(UTF_8.encode("{\"after\":{\"due\":20823}}"), types).get(Field.parse("after.due")))
                 .isEqualTo(Value.of("2027-01-05"));
+    }
+
+    @Test
+    void cachedEnvelopesStayWithinTheirAccount() {
+        MemoryAccount account = MemoryAccount.fixed(10_000);
+        Fields.chargeCacheTo(account);
+        for (int i = 0; i < 50; i++) {
+            assertThat(Fields.of(UTF_8.encode(ENVELOPE.replace("struct", "struct" + i)))
+                            .get(Field.parse("d")))
+                    .isEqualTo(Value.of("1970-01-02"));
+        }
+        assertThat(account.usedBytes()).isBetween(1L, 5_000L);
+
+        Fields.chargeCacheTo(MemoryAccount.fixed(4 << 20));
+        assertThat(account.usedBytes()).isZero();
     }
 
     @Test

@@ -91,6 +91,7 @@ final class AsyncApiTest {
                     1),
             new ServerFrame.Answered(1, 2),
             new ServerFrame.Gap(1, 0, 3, 8, GapReason.RETENTION),
+            new ServerFrame.Warning(1, "type", "the test cannot hold"),
             new ServerFrame.State(1, 0, PartitionState.LIVE),
             new ServerFrame.Unsubscribed(1),
             new ServerFrame.Subscribed(1, Map.of(), "q83v"),

@@ -144,11 +144,12 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
      */
     void start(From from, Partitions choice, Pace pace, @Nullable KeyScope keys, GatewayMemory.Reservation reserved) {
         narrowedTo = keys;
+        View watched = view.watched(topicId);
         SubscriptionHost host = new SubscriptionHost(
-                shared.loop(), topic, view, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this, reserved);
+                shared.loop(), topic, watched, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this, reserved);
         begin(host);
         host.follow(choice);
-        SubscriptionStart.open(shared, topic, choice.among(topic.partitions().size()), view, from, host);
+        SubscriptionStart.open(shared, topic, choice.among(topic.partitions().size()), watched, from, host);
     }
 
     /** Sets the response headers and opens a table. */
@@ -277,6 +278,11 @@ final class EventStream implements Outlet, TableSubscription.Output, KeepAliveCo
     @Override
     public void state(int partition, PartitionState state) {
         event("state", new JsonObject().put("partition", partition).put("state", state.text()));
+    }
+
+    @Override
+    public void warn(String code, String text) {
+        event("warning", JsonObject.of("code", code, "text", text));
     }
 
     @Override

@@ -24,6 +24,7 @@ import io.vertx.ext.web.handler.CorsHandler;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Serves plain HTTP on one event loop: it checks access, then offers the request to each resource in turn. WebSockets go to
@@ -48,6 +49,9 @@ import java.util.Set;
  * </pre>
  */
 public final class HttpSite {
+
+    /** The routes by which the browser client reads records beside its socket. */
+    private static final Pattern LOOKUPS = Pattern.compile("/v1/topics/[^/]+/(value|search)");
 
     /**
      * The access rules of the HTTP port.
@@ -178,8 +182,9 @@ public final class HttpSite {
                 .exposedHeader(RecordsResource.EXPIRES_IN);
         router.route().handler(ctx -> {
             if (OriginPolicy.isForeign(ctx.request())) {
-                // A WebSocket carries the page's cookies, which a proxy may require. So must its fallback.
-                if (PollingResource.isFor(ctx)
+                // A WebSocket carries the page's cookies, which a proxy may require. So must the client's requests.
+                if ((PollingResource.isFor(ctx)
+                                || LOOKUPS.matcher(ctx.request().path()).matches())
                         && origins.allowsCredentials(
                                 ctx.request(), ctx.request().getHeader(HttpHeaders.ORIGIN))) {
                     ctx.response().putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_CREDENTIALS, "true");

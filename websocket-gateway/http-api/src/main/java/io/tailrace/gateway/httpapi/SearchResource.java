@@ -7,6 +7,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.TopicSchemas;
+import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.http.Answers;
 import io.tailrace.gateway.http.Body;
 import io.tailrace.gateway.http.LargeAnswer;
@@ -180,6 +181,10 @@ record SearchResource(LoopDependencies shared) {
                 .put("remaining", answer.remaining())
                 .put("unread", new JsonArray(List.copyOf(unread)))
                 .put("rest", ServerFrames.rest(answer.rest()));
+        if (answer.typeWarning() != null) {
+            progress.put(
+                    "warnings", JsonArray.of(JsonObject.of("code", View.TYPE_WARNING, "text", answer.typeWarning())));
+        }
         List<ByteBuf> parts = new ArrayList<>();
         Buffer text = Buffer.buffer("{\"records\":[");
         for (Match match : matches) {

@@ -151,6 +151,11 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
     }
 
     @Override
+    public void warn(String code, String text) {
+        writer.send(new ServerFrame.Warning(id, code, text));
+    }
+
+    @Override
     public void gone() {
         refused(ErrorCode.UNKNOWN_TOPIC, "the topic was deleted");
     }

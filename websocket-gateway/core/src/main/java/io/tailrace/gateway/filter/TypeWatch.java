@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.filter;
+
+import io.tailrace.gateway.session.Filter.FieldTest;
+import io.tailrace.gateway.value.Field;
+import io.tailrace.gateway.value.Fields;
+import io.tailrace.gateway.value.Value;
+import java.lang.ref.WeakReference;
+import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices that a filter matches nothing because a field has another type than its operand. It examines only the first
+ * records, and one of a suitable type clears a test. Thread-safe.
+ */
+final class TypeWatch {
+
+    private static final int MAX_RECORDS = 100;
+
+    /** Subscribers with equal views share a watch, because only one of those views is applied to new records. */
+    private static final Map<Key, WeakReference<TypeWatch>> SHARED = new WeakHashMap<>();
+
+    private record Key(Uuid topic, View view) {}
+
+    /** The entry in {@link #SHARED} lasts as long as this reference. */
+    private final Key key;
+
+    /** For each test, the unsuitable type that its field had; null if it had none, or the test is cleared. */
+    private final @Nullable String[] types;
+
+    /** Has a bit for each test. */
+    private int cleared;
+
+    private volatile int recordsLeft = MAX_RECORDS;
+
+    private TypeWatch(Key key) {
+        this.key = key;
+        this.types = new String[key.view.filter().fields().size()];
+    }
+
+    static TypeWatch of(View view) {
+        return new TypeWatch(new Key(Uuid.ZERO_UUID, view));
+    }
+
+    static TypeWatch shared(Uuid topic, View view) {
+        Key key = new Key(topic, view);
+        synchronized (SHARED) {
+            WeakReference<TypeWatch> known = SHARED.get(key);
+            TypeWatch watch = known == null ? null : known.get();
+            if (watch == null) {
+                watch = new TypeWatch(key);
+                SHARED.remove(key); // A put would keep the old key.
+                SHARED.put(key, new WeakReference<>(watch));
+            }
+            return watch;
+        }
+    }
+
+    boolean needsRecords() {
+        return recordsLeft > 0;
+    }
+
+    /** Counts a record whose key or headers do not match. */
+    synchronized void skip() {
+        recordsLeft = Math.max(0, recordsLeft - 1);
+    }
+
+    synchronized void examine(Function<Field, Fields> record) {
+        skip();
+        List<FieldTest> tests = key.view.filter().fields();
+        for (int i = 0; i < tests.size(); i++) {
+            FieldTest test = tests.get(i);
+            Fields fields = record.apply(test.field());
+            Value value = fields.get(test.field());
+            if ((cleared & (1 << i)) != 0 || fields.anyMatch(test.field(), it -> suits(test, it))) {
+                cleared |= 1 << i;
+                types[i] = null;
+            } else if (!value.isNull() && !value.equals(Value.MISSING)) {
+                types[i] = value.typeName();
+            }
+        }
+        if (Integer.bitCount(cleared) == tests.size()) {
+            recordsLeft = 0;
+        }
+    }
+
+    private static boolean suits(FieldTest test, Value value) {
+        return test.isEquality()
+                ? test.operands().isEmpty() || test.operands().stream().anyMatch(value::isComparableWith)
+                : test.appliesTo(value);
+    }
+
+    synchronized @Nullable String warning() {
+        for (int i = 0; i < types.length; i++) {
+            String type = types[i];
+            if (type != null) {
+                return View.mismatch(key.view.filter().fields().get(i), type);
+            }
+        }
+        return null;
+    }
+}
