@@ -46,7 +46,7 @@ async function site(t, Socket, library = { connect, follow }, partitions = 3) {
 }
 
 for (const [transport, Socket] of [['a WebSocket', WebSocket], ['the fallback', Blocked]]) {
-  for (const [name, load] of [['this client', () => undefined], ['the client of 0.5.0', released]]) {
+  for (const [name, load] of [['this client', () => undefined], ['the client of 0.5.0', (t) => released(t, '0.5.0', ['client', 'fallback', 'feed'])]]) {
     test(`${name} writes, follows a table over a break, and is a member, by ${transport}`, async (t) => {
       const it = await site(t, Socket, await load(t));
       for (const key of ['a', 'b']) await it.client.publish(it.topic, 1, { key });

@@ -63,7 +63,7 @@ function operand(written) {
   if (/^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(written)) {
     const number = Number(written);
     // JavaScript would round long ids and decimals. The broker compares a string of digits exactly.
-    if ((written.includes('.') ? written.length <= 16 || String(number) === written : Number.isSafeInteger(number)) || /e/i.test(written)) return number;
+    if ((written.includes('.') ? written.length <= 16 || String(number) === written : Number.isSafeInteger(number)) || /[eE]/.test(written)) return number;
     return JSON.rawJSON && !written.includes('.') ? JSON.rawJSON(written) : written;
   }
   if (written === 'true' || written === 'false' || written === 'null') return JSON.parse(written);
