@@ -124,6 +124,7 @@ nav:
           - operations/one-address.md
           - operations/zones.md
           - operations/security.md
+          - operations/apply.md
       - Run:
           - operations/status.md
           - operations/logs.md

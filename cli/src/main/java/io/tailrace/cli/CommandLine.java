@@ -78,6 +78,8 @@ public record CommandLine(
             "users",
             "rules",
             "quotas",
+            "apply",
+            "export",
             "reassignments",
             "mirror",
             "backup",
@@ -114,6 +116,8 @@ public record CommandLine(
             case "users", "user" -> Users.specs();
             case "rules", "rule", "acls", "acl" -> Rules.specs();
             case "quotas", "quota" -> QuotaCommands.specs();
+            case "apply" -> ApplyCommand.specs();
+            case "export" -> ExportCommand.specs();
             case "reassignments" -> Reassignments.specs();
             case "mirror" -> MirrorCommands.specs();
             case "profiles", "profile" -> Profiles.specs();

@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.jspecify.annotations.Nullable;
 
@@ -98,10 +100,50 @@ final class Registry {
         return isMissing ? Optional.empty() : Optional.of(body(response, JsonObject.class));
     }
 
+    /** Returns the newest version of a subject that has this schema. An invalid schema has none. */
+    Optional<JsonObject> lookUp(String subject, JsonObject schema) {
+        Response response = http.send("POST", "/subjects" + segment(subject), schema);
+        return reasonOf(response).isPresent() ? Optional.empty() : Optional.of(body(response, JsonObject.class));
+    }
+
+    /** Returns why a subject would reject a schema. */
+    Optional<String> rejection(String subject, JsonObject schema, boolean checksCompatibility) {
+        Response response = http.send("POST", "/compatibility" + versions(subject) + "?verbose=true", schema);
+        return reasonOf(response).or(() -> Optional.of(body(response, JsonObject.class))
+                .filter(result -> checksCompatibility && !result.getBoolean("is_compatible", false))
+                .map(result -> "the schema is incompatible: "
+                        + result.getJsonArray("messages", new JsonArray()).stream()
+                                .map(String::valueOf)
+                                .collect(Collectors.joining("; "))));
+    }
+
+    /** Returns the message of a response which says that a schema is missing or invalid. */
+    private static Optional<String> reasonOf(Response response) {
+        return (response.status() == 404 || response.status() == 422) && response.body() instanceof JsonObject error
+                ? Optional.ofNullable(error.getString("message"))
+                : Optional.empty();
+    }
+
+    /**
+     * Returns why a schema cannot be parsed.
+     *
+     * @param planned returns the schema of a reference that is not registered yet
+     */
+    Optional<String> syntaxError(JsonObject schema, Function<JsonObject, Optional<JsonObject>> planned) {
+        Map<String, String> texts = new LinkedHashMap<>();
+        addReferences(schema, planned, new HashSet<>(), texts);
+        try {
+            SchemaParser.parse(SchemaType.valueOf(format(schema)), schema.getString("schema"), texts, false);
+            return Optional.empty();
+        } catch (InvalidSchemaException invalid) {
+            return Optional.of("the schema is invalid: " + invalid.getMessage());
+        }
+    }
+
     /** Parses a schema that the registry returned, with its references. */
     ParsedSchema parse(JsonObject description) {
         Map<String, String> texts = new LinkedHashMap<>();
-        addReferences(description, new HashSet<>(), texts);
+        addReferences(description, any -> Optional.empty(), new HashSet<>(), texts);
         try {
             return SchemaParser.parse(
                     SchemaType.valueOf(format(description)), description.getString("schema"), texts, false);
@@ -119,7 +161,11 @@ final class Registry {
      * Fetches the schemas that this one references, directly or indirectly, and adds their texts to {@code texts}. Each
      * is added after those that it depends on.
      */
-    private void addReferences(JsonObject description, Set<String> seen, Map<String, String> texts) {
+    private void addReferences(
+            JsonObject description,
+            Function<JsonObject, Optional<JsonObject>> planned,
+            Set<String> seen,
+            Map<String, String> texts) {
         JsonArray references = description.getJsonArray("references", new JsonArray());
         for (int i = 0; i < references.size(); i++) {
             JsonObject reference = references.getJsonObject(i);
@@ -130,8 +176,9 @@ final class Registry {
                 throw new CommandException("a schema has more than " + MAX_REFERENCES + " references");
             }
             String path = versions(reference.getString("subject")) + "/" + reference.getInteger("version");
-            JsonObject referenced = object("GET", path + "?deleted=true", null);
-            addReferences(referenced, seen, texts);
+            JsonObject referenced =
+                    planned.apply(reference).orElseGet(() -> object("GET", path + "?deleted=true", null));
+            addReferences(referenced, planned, seen, texts);
             texts.put(reference.getString("name"), referenced.getString("schema"));
         }
     }

@@ -6,6 +6,7 @@ import io.tailrace.cli.parser.Invocation;
 import io.tailrace.cli.parser.MisuseException;
 import io.tailrace.cli.parser.Option;
 import io.tailrace.cli.text.Json;
+import io.tailrace.cli.text.SchemaFiles;
 import io.tailrace.cli.text.Table;
 import io.tailrace.cli.text.Utf8Input;
 import io.tailrace.cli.wire.CommandException;
@@ -199,16 +200,8 @@ final class Schemas {
     }
 
     private static String type(Invocation call, String text) {
-        String file = call.word(1).toLowerCase(Locale.ROOT);
-        String type = call.value("--type").orElse(file.substring(file.lastIndexOf('.') + 1));
-        return switch (type.toLowerCase(Locale.ROOT)) {
-            case "avro", "avsc" -> "AVRO";
-            case "protobuf", "proto" -> "PROTOBUF";
-            // Avro schemas are often saved with the extension .json too. Recognize them by the type "record", which
-            // JSON Schema does not have.
-            case "json" -> !call.has("--type") && text.matches("(?s).*\"type\"\\s*:\\s*\"record\".*") ? "AVRO" : "JSON";
-            default -> throw new MisuseException("name the schema's format: --type avro, protobuf or json");
-        };
+        return SchemaFiles.type(call.value("--type").orElse(call.word(1)), call.has("--type") ? "" : text)
+                .orElseThrow(() -> new MisuseException("name the schema's format: --type avro, protobuf or json"));
     }
 
     private static String read(Invocation call) throws IOException {

@@ -18,6 +18,7 @@ import io.tailrace.broker.api.cluster.DescribeLogDirsApi;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.api.config.HealthApi;
 import io.tailrace.broker.api.config.LogbackLevels;
+import io.tailrace.broker.api.config.OwnersApi;
 import io.tailrace.broker.api.fetch.FetchApi;
 import io.tailrace.broker.api.fetch.FetchSessions;
 import io.tailrace.broker.api.fetch.ListOffsetsApi;
@@ -159,6 +160,9 @@ final class BrokerApis {
         resources.forEach(resource -> apis.replaceAll(api -> CommandConfigsApi.around(api, resource, authorizer)));
         apis.replaceAll(
                 api -> api.key() == ApiKeys.DESCRIBE_CONFIGS ? new HealthApi<>(api, health::answer, authorizer) : api);
+        apis.replaceAll(api -> api.key() == ApiKeys.DESCRIBE_CONFIGS || api.key() == ApiKeys.INCREMENTAL_ALTER_CONFIGS
+                ? new OwnersApi<>(api, view, metadata.controllerForClients(), metadata.properties(), authorizer)
+                : api);
         StreamCalls streams = new StreamCalls(vertx, nodeId, view);
         apis.replaceAll(api -> api instanceof ProduceApi produce
                 ? new StreamRequestsApi(produce, streams::askOwnNode, authorizer)

@@ -47,6 +47,7 @@ final class RequestVersions {
         {55, 2, 0}, // DescribeQuorum
         {60, 2, 0}, // DescribeCluster; version 2 can list fenced nodes
         {69, 1, 0}, // ConsumerGroupDescribe
+        {74, 1, 0}, // ListConfigResources
         {77, 1, 0}, // ShareGroupDescribe
         {90, 1, 0}, // DescribeShareGroupOffsets
         {91, 0, 0}, // AlterShareGroupOffsets

@@ -207,6 +207,7 @@ final class Decisions {
             case DeleteAcls it -> AccessChanges.delete(it, draft);
             case AlterCredentials it -> AccessChanges.alter(it, draft);
             case AlterQuotas it -> AccessChanges.alter(it, draft);
+            case ControllerRequest.ChangeOwners it -> new ControllerReply.Done(OwnerChanges.decide(it, draft));
             case ControllerRequest.RaiseEpochs it -> EpochJumps.decide(it, draft);
             case ControllerRequest.ClaimRemoteStore it -> RemoteChanges.claim(it, draft);
             case ControllerRequest.ChangeRemoteLog it -> RemoteChanges.decide(it, draft);
@@ -364,6 +365,7 @@ final class Decisions {
             case DeleteAcls it -> false;
             case AlterCredentials it -> false;
             case AlterQuotas it -> false;
+            case ControllerRequest.ChangeOwners it -> false;
             case ControllerRequest.RaiseEpochs it -> false;
             case ControllerRequest.ClaimRemoteStore it -> false;
             case ControllerRequest.ChangeRemoteLog it -> false;

@@ -13,9 +13,11 @@ import io.tailrace.cluster.metadata.ControllerRequest.DeleteTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.MorePartitions;
 import io.tailrace.cluster.metadata.ControllerRequest.TopicRef;
 import io.tailrace.cluster.metadata.LeaderRacks;
+import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionsAdded;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicDeleted;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.Owners;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -77,7 +79,10 @@ final class TopicChanges {
                     Errors.POLICY_VIOLATION,
                     SystemTopics.refusal(topic.get().name()));
         }
-        Outcome outcome = draft.emit(new TopicDeleted(topic.get().id()));
+        List<MetadataRecord> records =
+                new ArrayList<>(Owners.release(topic.get().name(), draft.image()));
+        records.add(new TopicDeleted(topic.get().id()));
+        Outcome outcome = draft.emit(records);
         names.remove(topic.get().name());
         return new DeletedTopic(Optional.of(topic.get().name()), topic.get().id(), outcome);
     }

@@ -426,4 +426,14 @@ public sealed interface ControllerRequest {
      * @param value empty deletes the quota
      */
     record QuotaChange(QuotaEntity entity, String key, Optional<Double> value) {}
+
+    /** Changes {@link Owners}. It needs release 0.7.0 on all nodes. Answered by {@link ControllerReply.Done}. */
+    record ChangeOwners(List<OwnerChange> changes) implements ControllerRequest {
+        public ChangeOwners {
+            changes = List.copyOf(changes);
+        }
+    }
+
+    /** Replaces an object's ownership if it is the expected one. An empty text stands for no owner. */
+    record OwnerChange(String object, String expected, String wanted) {}
 }

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.command.TypedLine;
 import io.tailrace.support.Eventually;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -101,6 +102,8 @@ final class BackupIT {
             node.topic("_schemas", 1, "cleanup.policy", "compact");
             write(node, old);
             administer(old);
+            byte[] file = "owner: shop\ntopics: { orders: {} }".getBytes(UTF_8);
+            assertThat(TypedLine.run(node.address(), file, "apply", "-").code()).isZero();
             assertThat(register(node, "int")).isEqualTo(1);
             try (KafkaProducer<byte[], byte[]> producer = node.producer("transactional.id", "pay")) {
                 producer.initTransactions();
@@ -184,6 +187,14 @@ final class BackupIT {
                         .get())
                 .containsEntry(ALICE, Map.of("producer_byte_rate", 1e6));
         assertThat(committed(admin, "billing")).containsEntry(ORDERS, new OffsetAndMetadata(17, "note"));
+    }
+
+    @Test
+    void restoresOwners() {
+        assertThat(TypedLine.run(restored.address(), new byte[0], "export", "--owner", "shop")
+                        .lines())
+                .contains("  orders:")
+                .doesNotContain("  prices:");
     }
 
     @Test

@@ -13,6 +13,7 @@ final class GuidesIT {
 
     @ParameterizedTest
     @CsvSource({
+        "operations/apply.md,          Apply a file",
         "operations/backup.md,         Back up a node and restore it",
         "reference/commands.md,        Write and read a record",
         "reference/metrics.md,         Read the lag of a group",

@@ -4,6 +4,7 @@ package io.tailrace.broker.audit;
 import io.tailrace.protocol.DisconnectProtocol;
 import io.tailrace.protocol.RepairProtocol;
 import io.tailrace.protocol.TieringReport;
+import io.tailrace.protocol.owner.OwnerProtocol;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -325,6 +326,7 @@ final class AdminActs {
     private static String setting(byte type, String name, String value) {
         boolean isOpen = type == ConfigResource.Type.TOPIC.id()
                 || type == ConfigResource.Type.GROUP.id()
+                || type == OwnerProtocol.RESOURCE_TYPE
                 || type == TieringReport.RESOURCE_TYPE;
         return isOpen ? name + "=" + value : name;
     }
@@ -369,6 +371,7 @@ final class AdminActs {
         String kind =
                 switch (type) {
                     case TieringReport.RESOURCE_TYPE -> "TIERING";
+                    case OwnerProtocol.RESOURCE_TYPE -> "OWNERS";
                     case RepairProtocol.RESOURCE_TYPE -> "REPLICA";
                     case DisconnectProtocol.RESOURCE_TYPE -> "CONNECTIONS";
                     default -> ConfigResource.Type.forId(type).name();

@@ -11,6 +11,7 @@ import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ImageBuilder;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.cluster.metadata.Owners;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
 import io.tailrace.cluster.metadata.TokenReset;
@@ -115,6 +116,7 @@ public final class RestoredCluster {
             case MetadataRecord.RemoteStoreClaimed it -> Optional.empty();
             case MetadataRecord.RemoteLogChanged it -> Optional.empty();
             case MetadataRecord.TopicCreated it -> isLeftOut(it.name()) ? Optional.empty() : Optional.of(topic(it));
+            case MetadataRecord.ConfigChanged it when Owners.areIn(it.target()) -> Optional.of(it);
             case MetadataRecord.ConfigChanged it when it.target().kind() == ConfigTarget.Kind.BROKER -> settings(it);
             default -> Optional.of(record);
         };

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cli.plan;
+
+import io.tailrace.cli.plan.Change.Action;
+import io.tailrace.cli.plan.Plan.Drift;
+import io.tailrace.cli.plan.Plan.Transfer;
+import io.tailrace.protocol.owner.ObjectName;
+import io.tailrace.protocol.owner.ObjectName.Kind;
+import io.tailrace.protocol.owner.Ownership;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Decides how a cluster becomes equal to a file. */
+public final class Planner {
+
+    /**
+     * What the user allows.
+     *
+     * @param adopts whether settings and rules that nobody has declared count as declared before
+     * @param formerOwners the owners whose objects the file may take
+     * @param deletableTopics the topics that may be pruned
+     * @param shrinkableTopics the topics that may get settings which delete records
+     */
+    public record Choices(
+            boolean prunes,
+            boolean adopts,
+            boolean keepsReplicas,
+            Set<String> formerOwners,
+            Set<String> deletableTopics,
+            Set<String> shrinkableTopics) {}
+
+    private static final String REMOVED = "is no longer in the file; --prune removes it";
+    private static final String UNDECLARED = "is in no file; declare it, or remove it with --adopt --prune";
+    private static final Existing ABSENT = new Existing(Map.of());
+
+    private final ClusterFile file;
+    private final Map<ObjectName, Existing> cluster;
+    private final Choices choices;
+    private final List<Transfer> claims = new ArrayList<>();
+    private final List<Change> changes = new ArrayList<>();
+    private final List<Transfer> releases = new ArrayList<>();
+    private final List<Drift> drift = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
+    private final List<String> missingConsent = new ArrayList<>();
+
+    private Planner(ClusterFile file, Map<ObjectName, Existing> cluster, Choices choices) {
+        this.file = file;
+        this.cluster = cluster;
+        this.choices = choices;
+    }
+
+    /** @param cluster has at least the existing objects of the file and of its owner, and the rules of the file's users */
+    public static Plan plan(
+            ClusterFile file, Map<ObjectName, Existing> cluster, Map<ObjectName, Ownership> owners, Choices choices) {
+        return new Planner(file, cluster, choices).plan(owners);
+    }
+
+    private Plan plan(Map<ObjectName, Ownership> owners) {
+        Set<ObjectName> all = new TreeSet<>(file.objects().keySet());
+        all.addAll(owners.keySet());
+        all.addAll(cluster.keySet());
+        for (ObjectName object : all) {
+            Ownership ownership = owners.get(object);
+            if (file.objects().containsKey(object)) {
+                declare(object, ownership);
+            } else if (ownership != null && ownership.owner().equals(file.owner())) {
+                remove(object, ownership, ownership);
+            } else if (ownership == null && isRuleOfDeclaredUser(object)) {
+                if (choices.adopts) {
+                    remove(object, null, new Ownership(file.owner(), Set.of()));
+                } else {
+                    drift.add(new Drift(object, UNDECLARED));
+                }
+            }
+        }
+        checkDependencies();
+        return new Plan(claims, Stages.of(changes), releases, drift, errors, missingConsent);
+    }
+
+    private boolean isRuleOfDeclaredUser(ObjectName object) {
+        return object.kind() == Kind.RULE
+                && AccessRule.userOf(AccessRule.parse(object.name()).principal())
+                        .filter(user -> file.objects().containsKey(Kind.USER.named(user)))
+                        .isPresent();
+    }
+
+    private void declare(ObjectName object, @Nullable Ownership recorded) {
+        if (recorded != null
+                && !recorded.owner().equals(file.owner())
+                && !choices.formerOwners.contains(recorded.owner())) {
+            errors.add(file.error(
+                    object,
+                    "belongs to the owner " + recorded.owner() + "; to move it here, add --take-over "
+                            + recorded.owner()));
+            return;
+        }
+        Map<String, String> wanted = file.fields(object);
+        Existing existing = cluster.getOrDefault(object, ABSENT);
+        Set<String> owned = new TreeSet<>(wanted.keySet());
+        owned.removeIf(field -> !Fields.isSetting(field));
+        Set<String> pruned = new TreeSet<>();
+        for (String field : new TreeSet<>(existing.fields().keySet())) {
+            boolean wasDeclared = recorded != null && recorded.settings().contains(field);
+            if (wanted.containsKey(field)
+                    || !Fields.isSetting(field)
+                    || (!wasDeclared && TopicPresets.isAutomatic(field, existing.fields()))) {
+                continue;
+            }
+            if (!wasDeclared && !choices.adopts) {
+                drift.add(new Drift(object, field + " " + UNDECLARED));
+                continue;
+            }
+            owned.add(field);
+            if (choices.prunes) {
+                pruned.add(field);
+            } else {
+                drift.add(new Drift(object, field + " " + REMOVED));
+            }
+        }
+        // A pruned setting returns to the value that it would have in a new topic.
+        Map<String, String> set = new TreeMap<>(TopicPresets.of(wanted));
+        set.keySet().retainAll(pruned);
+        Set<String> unset = new TreeSet<>(pruned);
+        unset.removeAll(set.keySet());
+        set.putAll(wanted);
+        set.entrySet().removeAll(existing.fields().entrySet());
+        boolean isNew = !cluster.containsKey(object);
+        if (!isNew && object.kind() == Kind.TOPIC) {
+            limitResizing(object, existing.fields(), set);
+        }
+        boolean differs = isNew || !set.isEmpty() || !unset.isEmpty();
+        if (differs) {
+            add(new Change(isNew ? Action.CREATE : Action.UPDATE, object, existing.fields(), set, unset), existing);
+        }
+        Ownership during = new Ownership(file.owner(), owned);
+        // A claim that changes nothing still lets the controller confirm that the plan rests on the current owner.
+        if (differs || !during.equals(recorded)) {
+            claims.add(new Transfer(object, recorded, during));
+        }
+        if (owned.removeAll(pruned)) {
+            releases.add(new Transfer(object, during, new Ownership(file.owner(), owned)));
+        }
+    }
+
+    private void limitResizing(ObjectName topic, Map<String, String> existing, Map<String, String> set) {
+        int partitions = Integer.parseInt(existing.getOrDefault(Fields.PARTITIONS, "0"));
+        if (set.containsKey(Fields.PARTITIONS) && Integer.parseInt(set.get(Fields.PARTITIONS)) < partitions) {
+            errors.add(file.error(topic, "has " + partitions + " partitions, and their number cannot be lowered"));
+            set.remove(Fields.PARTITIONS);
+        }
+        if (file.fields(topic).containsKey(Fields.REPLICATION_FACTOR)) {
+            set.remove(Fields.REPLICAS); // the setting decides once the topic exists
+        } else if (choices.keepsReplicas && set.containsKey(Fields.REPLICAS)) {
+            drift.add(new Drift(
+                    topic,
+                    "replicas is " + existing.get(Fields.REPLICAS) + ", not " + set.remove(Fields.REPLICAS)
+                            + "; --keep-replicas leaves it"));
+        }
+    }
+
+    private void remove(ObjectName object, @Nullable Ownership recorded, Ownership owned) {
+        Existing existing = cluster.getOrDefault(object, ABSENT);
+        // Groups and quotas are only their settings, of which some may not be the owner's.
+        boolean isOnlySettings = object.kind() == Kind.GROUP || object.kind() == Kind.QUOTA;
+        Set<String> unset = new TreeSet<>(isOnlySettings ? owned.settings() : Set.of());
+        unset.retainAll(existing.fields().keySet());
+        boolean exists = isOnlySettings ? !unset.isEmpty() : cluster.containsKey(object);
+        if (!choices.prunes) {
+            if (exists) {
+                drift.add(new Drift(object, REMOVED));
+            }
+            if (recorded == null) {
+                claims.add(new Transfer(object, null, owned));
+            }
+            return;
+        }
+        // An interrupted run may have deleted a user, but not yet closed its connections.
+        if (exists || object.kind() == Kind.USER) {
+            claims.add(new Transfer(object, recorded, owned));
+            add(new Change(Action.DELETE, object, existing.fields(), Map.of(), unset), existing);
+        }
+        releases.add(new Transfer(object, owned, null));
+    }
+
+    /** Every change passes here, so none can delete records without consent. */
+    private void add(Change change, Existing existing) {
+        changes.add(change);
+        if (change.object().kind() != Kind.TOPIC) {
+            return;
+        }
+        String topic = change.name();
+        if (change.action() == Action.DELETE && !choices.deletableTopics.contains(topic)) {
+            missingConsent.add(file.error(
+                    change.object(),
+                    "is no longer in the file; to delete it with all its records, add --delete-topics " + topic));
+        } else if (change.action() == Action.UPDATE && !choices.shrinkableTopics.contains(topic)) {
+            RecordLoss.causes(change, existing.defaults())
+                    .forEach(key -> missingConsent.add(file.error(
+                            change.object(),
+                            "the change of " + key + " can delete records; to allow it, add --delete-records "
+                                    + topic)));
+        }
+    }
+
+    private void checkDependencies() {
+        Set<ObjectName> deleted = changes.stream()
+                .filter(it -> it.action() == Action.DELETE)
+                .map(Change::object)
+                .collect(Collectors.toSet());
+        file.objects().forEach((object, declared) -> Fields.dependencies(object, declared.fields()).stream()
+                .filter(deleted::contains)
+                .forEach(needed ->
+                        errors.add(file.error(object, "needs " + needed.key() + ", which is no longer in the file"))));
+    }
+}
