@@ -53,6 +53,7 @@
     <module>cli</module>
     <module>verticles/mirror</module>
     <module>verticles/registry</module>
+    <module>verticles/views</module>
     <module>verticles/config</module>
     <module>verticles/access</module>
     <module>verticles/metrics</module>
@@ -100,6 +101,7 @@
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.0</jspecify.version>
     <re2j.version>1.8</re2j.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <snakeyaml.version>2.5</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <avro.version>1.12.2</avro.version>
@@ -202,6 +204,7 @@
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-backup</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-mirror</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-registry</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-views</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-websocket-gateway</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-smallrye</artifactId><version>${project.version}</version></dependency>
@@ -244,6 +247,7 @@
       <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config</artifactId><version>${smallrye.config.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId><version>${jose4j.version}</version></dependency>
+      <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>auth</artifactId><version>${aws.sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>http-auth-aws</artifactId><version>${aws.sdk.version}</version></dependency>
       <!-- Without the SDK's default HTTP clients, one of which needs another Netty. -->

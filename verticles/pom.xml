@@ -30,6 +30,7 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-tiering</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-mirror</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-registry</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-views</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-config</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-access</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-metrics</artifactId></dependency>

@@ -102,6 +102,8 @@ final class DependencyRulesTest {
             "tiering",
             "mirror",
             "registry",
+            "sorted",
+            "view",
             "config",
             "audit",
             "access",
