@@ -168,6 +168,7 @@ nav:
       - architecture.md
       - internals/listener.md
       - internals/replication.md
+      - internals/views.md
       - internals/coordinators.md
       - internals/remote-objects.md
       - storage-format.md

@@ -85,7 +85,7 @@ public final class Broker {
     private final BrokerConfig config;
     private final ClusterPort clusterPort;
     private final NodeStorage storage;
-    private final NodeCore core;
+    final NodeCore core;
     private final Promise<Throwable> broken = Promise.promise();
     private final CertificateWatch certificates;
     private final GatewayDeployment gateway;

@@ -7,6 +7,7 @@ import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.tiering.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
+import io.tailrace.cluster.store.StoreEngine;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.util.Optional;
@@ -24,6 +25,11 @@ public interface ClusterLinks {
     /** Opens a connection to the store of tiered topics. */
     default ObjectStore remoteStore(Vertx vertx, TieringSettings rules) {
         return rules.address().open(vertx, rules.timeoutMs(), rules.spool());
+    }
+
+    /** Returns the engine of the sorted stores. The simulation replaces it, because RocksDB has its own files and threads. */
+    default StoreEngine storeEngine(StoreEngine onDisk) {
+        return onDisk;
     }
 
     /** Creates the thread and the connections for pings. */

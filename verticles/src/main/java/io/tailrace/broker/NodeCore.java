@@ -40,8 +40,13 @@ import io.tailrace.broker.replication.ReplicaDependencies;
 import io.tailrace.broker.replication.ReplicaFetcherVerticle;
 import io.tailrace.broker.replication.ReplicaServerVerticle;
 import io.tailrace.broker.request.ApiRegistry;
+import io.tailrace.broker.sorted.NodeStores;
+import io.tailrace.broker.sorted.RocksEngine;
 import io.tailrace.broker.tiering.TieringStatus;
 import io.tailrace.broker.transaction.TransactionCoordinatorVerticle;
+import io.tailrace.broker.view.NodeViews;
+import io.tailrace.broker.view.ViewStore;
+import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.group.GroupMachine;
 import io.tailrace.cluster.group.consumer.ConsumerKind;
 import io.tailrace.cluster.group.consumer.ReadRacks;
@@ -51,8 +56,13 @@ import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.store.StoreEngine;
+import io.tailrace.cluster.store.StoreUse;
 import io.tailrace.cluster.transaction.TransactionSettings;
+import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.log.LogConfig;
 import io.tailrace.log.LogDirectories;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.protocol.health.ProblemCode;
@@ -95,6 +105,8 @@ public final class NodeCore {
     final RackTraffic racks;
     final NodeApis nodes;
     final NodeRegistry schemas;
+    final NodeStores stores;
+    final NodeViews views;
     final TieringDeployment tiering;
     final HealthDeployment health;
     final DebugResource debug;
@@ -158,6 +170,10 @@ public final class NodeCore {
                 metrics.listeners());
         this.nodes = new NodeApis(config.node().id(), bus, calls);
         this.schemas = RegistryDeployment.of(vertx, config, bus, metadata, calls);
+        ClusterLogs allLogs =
+                new ClusterLogs(vertx, config.node().id(), bus, metadata.view(), calls, null, racks, false);
+        this.stores = newStores(allLogs, List.of(new ViewStore()));
+        this.views = newViews(allLogs);
         TieringStatus tieringStatus = new TieringStatus();
         this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes, tieringStatus);
         this.tiering = new TieringDeployment(
@@ -171,6 +187,37 @@ public final class NodeCore {
                 config.resolved());
     }
 
+    private NodeStores newStores(ClusterLogs allLogs, List<StoreUse> uses) {
+        StorageConfig storage = config.storage();
+        StoreEngine engine = links.storeEngine(new RocksEngine(
+                directories.disk(),
+                storage.dirs().getFirst().resolve("stores"),
+                memory.storeBytes(),
+                storage.minFreeBytes()));
+        NodeStores created = new NodeStores(
+                vertx,
+                new NodeStores.Dependencies(config.node().id(), metadata.view(), allLogs, engine, this::logConfig),
+                uses,
+                1 + WorkerLanes.count(memory));
+        created.register(metrics.registry());
+        return created;
+    }
+
+    private NodeViews newViews(ClusterLogs allLogs) {
+        return new NodeViews(
+                vertx,
+                new NodeViews.Dependencies(
+                        config.node().id(), metadata.view(), allLogs, stores, schemas, this::logConfig),
+                memory.account(MemoryUse.VIEWS),
+                metrics.registry(),
+                1 + WorkerLanes.count(memory));
+    }
+
+    private LogConfig logConfig(TopicImage topic) {
+        return TopicConfigs.logConfig(
+                metadata.properties().layers(metadata.view().image()), topic.configs());
+    }
+
     private void watchHealth() {
         health.watch(ProblemCode.TIERING_FAILING, tiering::problems);
         health.watch(ProblemCode.LOG_CORRUPT, this::corruptLogs);
@@ -181,6 +228,8 @@ public final class NodeCore {
         health.watch(ProblemCode.OVERLOADED, this::overload);
         health.watch(ProblemCode.CLIENTS_REFUSED, memory::problems);
         health.watch(backup::problems);
+        health.watch(ProblemCode.STORE_FAILING, stores::problems);
+        health.watch(views::problems);
     }
 
     /** Returns the components in the order of their start. Each may use those before it. */
@@ -222,6 +271,8 @@ public final class NodeCore {
                 Component.verticle("scrub", vertx, this::scrub, ScrubVerticle.options())
                         .onlyIf(storage.scrub().isEnabled()),
                 new Component("schema registry", this::startRegistry, schemas::stop),
+                new Component("stores", stores::start, stores::stop).uninterruptible(),
+                new Component("views", views::start, views::stop),
                 new Component("mirror", this::startMirror, this::stopMirror),
                 Component.verticle(
                                 "check of the voters",

@@ -15,6 +15,7 @@ import org.apache.kafka.common.config.TopicConfig;
 /** Validates the configs of a view, whichever request, mirror or restore sets them. */
 final class ViewChecks {
 
+    private static final String TEN_MINUTES_MS = "600000";
     private static final String ONE_DAY_MS = "86400000";
 
     /** Holds a full batch, the largest row and its copy for a new key. */
@@ -24,8 +25,6 @@ final class ViewChecks {
     private static final Map<String, String> DEFAULTS = Map.of(
             TopicConfig.CLEANUP_POLICY_CONFIG,
             TopicConfig.CLEANUP_POLICY_COMPACT,
-            TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
-            "0",
             TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG,
             ONE_DAY_MS,
             TopicConfig.SEGMENT_MS_CONFIG,
@@ -40,6 +39,10 @@ final class ViewChecks {
     /** Adds the configs that a view has unless it names other values. */
     static void addDefaults(Map<String, String> topicConfigs) {
         if (ViewDefinition.isView(topicConfigs)) {
+            // Stores and gateways that lag a little should not meet compacted records.
+            topicConfigs.putIfAbsent(
+                    TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
+                    topicConfigs.containsKey(TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG) ? "0" : TEN_MINUTES_MS);
             DEFAULTS.forEach(topicConfigs::putIfAbsent);
         }
     }

@@ -48,6 +48,11 @@ public final class MemoryPlan {
         return heapBytes / 4 * 3;
     }
 
+    /** Returns what the sorted stores may use outside the heap. With the default heap, that is 1/16 of the memory. */
+    public long storeBytes() {
+        return Math.clamp(heapBytes / 4, 16L << 20, 1L << 30);
+    }
+
     public long usedBytes() {
         return accounts.stream().mapToLong(MemoryAccount::usedBytes).sum();
     }

@@ -24,6 +24,7 @@ public enum MemoryUse {
     STREAM_WRITES(Kind.WORK, 512, Share.of(32).within(8, 64), "writes to durable streams", "429 after 45 s"),
     STREAM_REPLIES(Kind.WORK, 512, Share.of(16).within(8, 64), "unsent messages of streams", "they are read again"),
     TABLE_READS(Kind.WORK, 512, Share.of(32), "new records that tables have yet to apply", "they are read again"),
+    VIEWS(Kind.WORK, 512, Share.of(16), "changes that views have yet to write", "they take smaller steps"),
     KEY_SEARCHES(Kind.WORK, 512, Share.of(16), "searches for the rows of tables", "they take smaller steps"),
     PEER_LOOKUPS(Kind.WORK, 512, Share.of(3, 64), "look-ups of other gateways", "a retriable error"),
     PEER_READS(Kind.WORK, 512, Share.of(32), "unsent records for other gateways", "reads wait"),

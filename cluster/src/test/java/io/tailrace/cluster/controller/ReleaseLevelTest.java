@@ -16,6 +16,8 @@ import io.tailrace.cluster.metadata.ControllerRequest.UpdateFeatures;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.protocol.view.ViewDefinition;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +57,17 @@ class ReleaseLevelTest {
         assertThat(isReached()).isTrue();
         register(2, OF_0_6);
         assertThat(isReached()).isFalse();
+    }
+
+    @Test
+    void aViewNeedsThisReleaseOnAllNodes() {
+        Map<String, String> view = new HashMap<>(Map.of(ViewDefinition.SOURCE, "a", ViewDefinition.COLUMNS, "id"));
+        ViewChecks.addDefaults(view);
+
+        assertThat(ViewChecks.defect("b", view, harness.published()))
+                .contains("Views need release 0.7.0 on all nodes.");
+        register(2, OF_0_7);
+        assertThat(ViewChecks.defect("b", view, harness.published())).isEmpty();
     }
 
     @Test

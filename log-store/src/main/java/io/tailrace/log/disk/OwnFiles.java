@@ -21,7 +21,10 @@ public enum OwnFiles {
     JOURNAL("shard-\\d+\\.\\p{XDigit}+\\.\\d+\\.(journal|spare)(\\.(spare|claimed))*"),
 
     /** The runs of a key index. */
-    KEY_INDEX("\\d+-\\d+\\.keys");
+    KEY_INDEX("\\d+-\\d+\\.keys"),
+    /** The files of RocksDB in a sorted store. */
+    STORE(
+            "\\d+\\.(sst|log|dbtmp)(\\.trash)?|(MANIFEST|OPTIONS)-\\d+(\\.dbtmp)?|CURRENT|IDENTITY|LOCK|LOG(\\.old\\.\\d+)?");
 
     private final Pattern names;
 

@@ -84,6 +84,22 @@ public enum ProblemCode {
             "Reads of old records may fail, and the disks fill while uploads fail.",
             "Run tailrace tiering status for the cause."),
     MIRROR_FAILING(WARNING, "The copies fall behind their source.", "Run tailrace mirror status for the cause."),
+    STORE_FAILING(
+            WARNING,
+            "While this node leads the partition, its view or its schedules wait.",
+            "Remove the cause that is named. The node builds a damaged store again by itself."),
+    VIEW_HALTED(
+            WARNING,
+            "Its rows are outdated, and its tables are partial.",
+            "Run tailrace views describe VIEW for the remedy."),
+    VIEW_BEHIND(
+            WARNING,
+            "Its rows are outdated, and its tables are partial.",
+            "Remove the cause that is named. The view catches up by itself."),
+    VIEW_ROWS_UNREADABLE(
+            WARNING,
+            "These rows are missing from the view.",
+            "Run tailrace views describe VIEW for the last such record, and write the rows again."),
     OVERLOADED(WARNING, "Producers are slowed down.", "Add the resource that is named, or send less."),
     CLIENTS_REFUSED(
             WARNING,

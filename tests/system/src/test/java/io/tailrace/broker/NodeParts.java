@@ -5,6 +5,9 @@ import io.tailrace.broker.gateway.ClusterApis;
 import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.gateway.StreamCalls;
 import io.tailrace.broker.registry.NodeRegistry;
+import io.tailrace.broker.sorted.NodeStores;
+import io.tailrace.broker.view.NodeViews;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.index.KeyLookups;
 import io.tailrace.log.LogConfig;
@@ -39,6 +42,22 @@ public record NodeParts(NodeCore core, Vertx vertx, int nodeId) {
                         (operation, status) -> {}));
         calls.serve(streams);
         return streams;
+    }
+
+    public static NodeViews views(BrokerFixture node) {
+        return node.broker().core.views;
+    }
+
+    public static ClusterImage image(BrokerFixture node) {
+        return node.broker().core.metadata().image();
+    }
+
+    public NodeViews views() {
+        return core.views;
+    }
+
+    public NodeStores stores() {
+        return core.stores;
     }
 
     public NodeRegistry schemas() {

@@ -38,11 +38,11 @@ final class WallClockTest {
             SocketPresence.java TopicDescriber.java Traffic.java WriteTxnMarkersApi.java Import.java import.js""",
             "compares the time with timestamps of records or files, which survive a restart",
             """
-            Attachment.java
+            Attachment.java StorePurges.java
             CleanerVerticle.java GroupLag.java KeyIndexes.java LedPartition.java ListTransactionsApi.java LogWriter.java
             Moment.java RestoreCommand.java ShareServices.java Start.java TopicReader.java TopicRestore.java""",
             "passes both clocks to a machine, which keeps them apart",
-            "HostedCoordinator.java PartitionLogVerticle.java StreamHost.java",
+            "HostedCoordinator.java PartitionLogVerticle.java StreamHost.java ViewHost.java",
             "issues or checks a token or certificate, whose validity is a date",
             """
             Broker.java CreateDelegationTokenApi.java DescribeDelegationTokenApi.java EventStream.java ExpireDelegationTokenApi.java

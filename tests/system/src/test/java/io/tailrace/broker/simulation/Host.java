@@ -26,6 +26,7 @@ final class Host {
     private final BrokerConfig config;
     private final long clockSkewMs;
     private long clockStepMs;
+    final SimStores stores = new SimStores();
     private SimNode node;
     private boolean isRetired;
     private boolean mayFail;
@@ -156,5 +157,6 @@ final class Host {
         cluster.network.setPower(id, false);
         kill();
         disk.losePower();
+        stores.losePower();
     }
 }

@@ -17,6 +17,7 @@ import io.tailrace.broker.simulation.platform.TimedDisk;
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.tiering.TieringSettings;
 import io.tailrace.cluster.metadata.MetadataLog;
+import io.tailrace.cluster.store.StoreEngine;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.durable.DurableStreams;
 import io.tailrace.gateway.index.KeyIndexes;
@@ -229,6 +230,11 @@ final class SimNode implements ClusterLinks {
     @Override
     public ObjectStore remoteStore(Vertx owner, TieringSettings settings) {
         return cluster.store;
+    }
+
+    @Override
+    public StoreEngine storeEngine(StoreEngine onDisk) {
+        return cluster.host(process.host()).orElseThrow().stores;
     }
 
     @Override

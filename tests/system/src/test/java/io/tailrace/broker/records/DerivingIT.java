@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.records;
+
+import static io.tailrace.broker.BrokerFixture.await;
+import static io.tailrace.support.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.NodeParts;
+import io.tailrace.broker.StockClients;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.view.ViewDefinition;
+import io.tailrace.protocol.view.ViewKeys;
+import io.tailrace.protocol.view.ViewPreview;
+import io.tailrace.protocol.view.ViewStatus;
+import io.tailrace.protocol.view.ViewStatus.State;
+import io.tailrace.support.Eventually;
+import io.tailrace.support.Http;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Views on a real node, as Kafka's clients see them. {@code DeriverTest} has the rules for single records. */
+class DerivingIT {
+
+    @TempDir
+    static Path directory;
+
+    private static BrokerFixture node;
+    private static Admin admin;
+
+    @BeforeAll
+    static void start() throws IOException {
+        node = BrokerFixture.startToRestart(
+                directory.resolve("data"), "num.partitions", "3", "transaction.state.log.num.partitions", "1");
+        admin = node.admin();
+        assertThat(directory.resolve("data/stores")).as("a node without views").doesNotExist();
+    }
+
+    @AfterAll
+    static void stop() {
+        admin.close();
+        node.close();
+    }
+
+    @Test
+    void aViewHasTheCommittedRowsOfAllPartitionsAndNoOtherWriter() throws Exception {
+        create("tickets");
+        eventually(() -> assertThat(status("tickets").cause()).contains("does not exist yet"));
+        node.topic("tickets.source", 2);
+        node.produce(3_000, id -> row("tickets", id % 2, id, "a"));
+        try (var producer = node.stringProducer("transactional.id", "writer", "compression.type", "lz4")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(row("tickets", 0, 0, "aborted")).get();
+            eventually(() -> assertThat(status("tickets").cause()).contains("open transaction"));
+            producer.abortTransaction();
+            producer.beginTransaction();
+            producer.send(row("tickets", 1, 1, "b")).get();
+            producer.send(new ProducerRecord<>("tickets.source", 0, "2", null)).get();
+            producer.commitTransaction();
+        }
+        admin.createPartitions(Map.of("tickets.source", NewPartitions.increaseTo(3)))
+                .all()
+                .get();
+        node.produce(1, any -> row("tickets", 2, 3, "c"));
+
+        eventually(() -> assertThat(rows(node, "tickets"))
+                .hasSize(2_999)
+                .containsKeys("a/0", "b/1", "c/3")
+                .doesNotContainKey("a/2"));
+        assertThat(rows(node, "tickets")).containsEntry("b/1", "{\"id\":1}");
+        awaitState("tickets", State.CURRENT);
+        try (var producer = node.textProducer()) {
+            assertThatThrownBy(() -> producer.send(new ProducerRecord<>("tickets", "a/9", "{}"))
+                            .get())
+                    .hasMessageContaining("read-only");
+        }
+        eventually(() -> assertThat(Http.get(node.web() + "metrics").body())
+                .containsPattern("tailrace_view_rows\\{.*view=\"tickets\".*} 2999"));
+        ViewPreview preview = await(NodeParts.views(node)
+                .preview(ViewDefinition.of(definition("tickets")).orElseThrow()));
+        assertThat(preview.columns()).containsExactly("id", "tenant", "secret");
+        assertThat(preview.rows()).hasSize(5).containsEntry("c/3", "{\"id\":3}");
+    }
+
+    @Test
+    void aLostStartAndAnUnreadableKeyNeedConsentAndAnotherSourceHalts() throws Exception {
+        TopicPartition source = node.topic("halting.source", 1);
+        node.produce(4, id -> id == 2 ? new ProducerRecord<>(source.topic(), "{}") : row("halting", 0, id, "a"));
+        admin.deleteRecords(Map.of(source, RecordsToDelete.beforeOffset(1)))
+                .all()
+                .get();
+        create("halting");
+
+        assertThat(awaitState("halting", State.HALTED).cause()).contains("lost its records before offset 1");
+        set("halting", ViewDefinition.ACCEPT_INCOMPLETE, "true");
+        eventually(() -> assertThat(status("halting").cause()).contains("offset 2 of partition 0", "no key"));
+        assertThat(NodeParts.views(node).problems()).anyMatch(it -> it.code().equals("view-halted"));
+        set("halting", ViewDefinition.SKIP, status("halting").skip());
+        awaitState("halting", State.CURRENT);
+        assertThat(rows(node, "halting")).containsOnlyKeys("a/1", "a/3");
+
+        admin.deleteTopics(List.of(source.topic())).all().get();
+        node.topic(source.topic(), 1);
+        node.produce(9, id -> row("halting", 0, id, "b"));
+        eventually(() -> assertThat(status("halting").cause()).contains("another of that name"));
+        assertThat(rows(node, "halting")).containsOnlyKeys("a/1", "a/3");
+
+        Path store = store("halting");
+        assertThat(store).isDirectory();
+        admin.deleteTopics(List.of("halting")).all().get();
+        eventually(() -> assertThat(store.getParent())
+                .isDirectoryNotContaining(it -> it.toString().startsWith(store.toString())));
+    }
+
+    @Test
+    void aRestartRepeatsNothingAlthoughTheStoreIsDamagedAndTheSourceHasExpired() throws Exception {
+        TopicPartition source = node.topic("restarted.source", 1);
+        node.produce(3, id -> row("restarted", 0, id, "a"));
+        create("restarted");
+        awaitState("restarted", State.CURRENT);
+        admin.deleteRecords(Map.of(source, RecordsToDelete.beforeOffset(3)))
+                .all()
+                .get();
+        Files.writeString(store("restarted").resolve("CURRENT"), "damaged");
+
+        node.restart();
+        node.produce(1, id -> row("restarted", 0, id, "b"));
+
+        eventually(() -> assertThat(node.readAll("restarted", 1))
+                .extracting(ConsumerRecord::key)
+                .filteredOn(key -> !key.startsWith(ViewKeys.RESERVED))
+                .containsExactly("a/0", "a/1", "a/2", "a/0", "b/0"));
+    }
+
+    @Test
+    void onlyIndexesAndAccessChangeInPlace() throws Exception {
+        create("fixed");
+        node.topic("plain", 1);
+        set("fixed", ViewDefinition.INDEXES, "id");
+
+        assertThat(image(node, "fixed").partitions()).hasSize(1);
+        assertThat(image(node, "fixed").configs()).containsEntry("max.compaction.lag.ms", "86400000");
+        for (String key : List.of(ViewDefinition.SOURCE, ViewDefinition.BY)) {
+            assertThatThrownBy(() -> set("fixed", key, "other")).hasMessageContaining("Create another view");
+        }
+        assertThatThrownBy(() -> set("fixed", ViewDefinition.COLUMNS, "id,secret"))
+                .hasMessageContaining("Create another view");
+        assertThatThrownBy(() -> set("fixed", ViewDefinition.INDEXES, "secret"))
+                .hasMessageContaining("not in view.columns");
+        assertThatThrownBy(() -> set("fixed", ViewDefinition.SKIP, "7")).hasMessageContaining("PARTITION:OFFSET");
+        assertThatThrownBy(() -> set("fixed", "cleanup.policy", "compact,delete"))
+                .hasMessageContaining("cleanup.policy=compact");
+        assertThatThrownBy(() -> set("plain", ViewDefinition.BY, "tenant")).hasMessageContaining("only to a view");
+        assertThatThrownBy(() -> admin.createPartitions(Map.of("fixed", NewPartitions.increaseTo(2)))
+                        .all()
+                        .get())
+                .hasMessageContaining("one partition");
+        assertThatThrownBy(() -> StockClients.createTopics(
+                        admin, new NewTopic("wide", 2, (short) 1).configs(definition("wide"))))
+                .hasMessageContaining("one partition");
+    }
+
+    private static Map<String, String> definition(String view) {
+        return Map.of(
+                ViewDefinition.SOURCE, view + ".source", ViewDefinition.BY, "tenant", ViewDefinition.COLUMNS, "id");
+    }
+
+    private static void create(String view) throws Exception {
+        StockClients.createTopics(
+                admin, new NewTopic(view, Optional.empty(), Optional.empty()).configs(definition(view)));
+    }
+
+    private static void set(String topic, String key, String value) throws Exception {
+        admin.incrementalAlterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.TOPIC, topic),
+                        List.of(new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET))))
+                .all()
+                .get();
+    }
+
+    private static ProducerRecord<String, String> row(String view, int partition, int id, String tenant) {
+        return new ProducerRecord<>(
+                view + ".source",
+                partition,
+                Integer.toString(id),
+                JsonObject.of("id", id, "tenant", tenant, "secret", "s").encode());
+    }
+
+    private static Map<String, String> rows(BrokerFixture at, String view) {
+        Map<String, String> rows = new TreeMap<>();
+        at.readAll(view, 1, "fetch.max.wait.ms", "10")
+                .forEach(record -> rows.compute(record.key(), (key, old) -> record.value()));
+        rows.keySet().removeIf(key -> key.startsWith(ViewKeys.RESERVED));
+        return rows;
+    }
+
+    private static TopicImage image(BrokerFixture at, String view) {
+        return NodeParts.image(at).topic(view).orElseThrow();
+    }
+
+    private static Path store(String view) {
+        return directory.resolve("data/stores/view." + image(node, view).id() + ".0");
+    }
+
+    private static ViewStatus status(String view) {
+        return await(NodeParts.views(node).status(image(node, view)));
+    }
+
+    private static ViewStatus awaitState(String view, State state) {
+        return Eventually.await().until(() -> status(view), it -> it.state() == state);
+    }
+}

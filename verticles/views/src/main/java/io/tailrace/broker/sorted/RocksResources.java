@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.sorted;
+
+import java.util.Comparator;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.CompressionType;
+import org.rocksdb.IndexType;
+import org.rocksdb.InfoLogLevel;
+import org.rocksdb.LRUCache;
+import org.rocksdb.Options;
+import org.rocksdb.WriteBufferManager;
+import org.rocksdb.WriteOptions;
+
+/** The options and the memory that all stores of a node share. One cache is charged for blocks, filters and write buffers. */
+final class RocksResources {
+
+    private static final int CACHE_SHARD_BITS = 2;
+    private static final double FILTER_SHARE = 0.5;
+    private static final int BLOOM_BITS_PER_KEY = 10;
+    private static final int MAX_FILES_PER_STORE = 256;
+    private static final long MAX_BUFFER_BYTES = 64 << 20;
+
+    final Options options;
+
+    /** Writes are not synced, because the log has their records. */
+    final WriteOptions writes = new WriteOptions();
+
+    final Set<RocksStore> open = ConcurrentHashMap.newKeySet();
+
+    private final long buffersBytes;
+    private final LRUCache cache;
+    private final WriteBufferManager buffers;
+    private final BloomFilter filter = new BloomFilter(BLOOM_BITS_PER_KEY);
+
+    RocksResources(long maxBytes) {
+        this.buffersBytes = maxBytes / 2;
+        this.cache = new LRUCache(maxBytes, CACHE_SHARD_BITS, false, FILTER_SHARE);
+        this.buffers = new WriteBufferManager(buffersBytes, cache);
+        long bufferBytes = Math.min(MAX_BUFFER_BYTES, buffersBytes / 2);
+        this.options = new Options()
+                .setCreateIfMissing(true)
+                .setWriteBufferManager(buffers)
+                .setWriteBufferSize(bufferBytes)
+                .setArenaBlockSize(64 << 10)
+                // Small buffers give small files. By default, each four of them would rewrite a level of 256 MiB.
+                .setLevel0FileNumCompactionTrigger(8)
+                .setMaxBytesForLevelBase(4 * bufferBytes)
+                .setCompressionType(CompressionType.LZ4_COMPRESSION)
+                .setMaxOpenFiles(MAX_FILES_PER_STORE)
+                .setTableCacheNumshardbits(CACHE_SHARD_BITS)
+                .setMaxFileOpeningThreads(1)
+                .setAllowFAllocate(false)
+                // A producer's sync waits for all running writes, so files are written back in steps.
+                .setBytesPerSync(1 << 20)
+                .setMaxManifestFileSize(4 << 20)
+                .setInfoLogLevel(InfoLogLevel.ERROR_LEVEL)
+                .setMaxLogFileSize(1 << 20)
+                .setKeepLogFileNum(2)
+                .setStatsDumpPeriodSec(0)
+                .setStatsPersistPeriodSec(0)
+                // The whole filter of a large file would push everything else out of a small cache.
+                .setTableFormatConfig(new BlockBasedTableConfig()
+                        .setBlockCache(cache)
+                        .setFilterPolicy(filter)
+                        .setCacheIndexAndFilterBlocks(true)
+                        .setPartitionFilters(true)
+                        .setIndexType(IndexType.kTwoLevelIndexSearch));
+    }
+
+    /** At its limit RocksDB flushes only the database that is being written, so idle ones would keep all the memory. */
+    void makeRoom() {
+        if (open.stream().mapToLong(RocksStore::bufferedBytes).sum() > buffersBytes / 4 * 3) {
+            open.stream()
+                    .max(Comparator.comparingLong(RocksStore::bufferedBytes))
+                    .ifPresent(RocksStore::beginFlush);
+        }
+    }
+
+    synchronized long usedBytes() {
+        return cache.isOwningHandle() ? cache.getUsage() : 0;
+    }
+
+    void close() {
+        open.forEach(RocksStore::close);
+        writes.close();
+        options.close();
+        filter.close();
+        buffers.close();
+        synchronized (this) {
+            cache.close();
+        }
+    }
+}

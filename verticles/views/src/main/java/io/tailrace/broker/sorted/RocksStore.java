@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.sorted;
+
+import io.tailrace.cluster.store.SortedStore;
+import io.tailrace.cluster.store.SortedStoreException;
+import io.tailrace.cluster.store.SortedStoreException.Kind;
+import io.tailrace.cluster.store.StoreBatch;
+import io.tailrace.cluster.store.StoreReader;
+import io.tailrace.cluster.store.StoreSnapshot;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
+import org.rocksdb.WriteBatch;
+
+/**
+ * One RocksDB database. A call on a freed handle would crash the process, so each call holds the read lock and checks its
+ * handle, and {@link #close} frees all handles under the write lock.
+ */
+final class RocksStore implements SortedStore {
+
+    private interface NativeCall<T extends @Nullable Object> {
+        T run() throws RocksDBException;
+    }
+
+    private final RocksDB db;
+    private final RocksResources shared;
+    private final Runnable checkSpace;
+    private final ReadWriteLock lock = new ReentrantReadWriteLock();
+    private final Set<RocksSnapshot> snapshots = ConcurrentHashMap.newKeySet();
+    private final CompactRangeOptions purges = new CompactRangeOptions()
+            .setExclusiveManualCompaction(false)
+            .setBottommostLevelCompaction(CompactRangeOptions.BottommostLevelCompaction.kForceOptimized);
+    private volatile boolean isClosed;
+    private volatile long bufferedBytes;
+    private volatile @Nullable RocksDBException failure;
+
+    private RocksStore(RocksDB db, RocksResources shared, Runnable checkSpace) {
+        this.db = db;
+        this.shared = shared;
+        this.checkSpace = checkSpace;
+    }
+
+    static SortedStore open(Path directory, RocksResources shared, Runnable checkSpace) {
+        try {
+            RocksStore store = new RocksStore(RocksDB.open(shared.options, directory.toString()), shared, checkSpace);
+            shared.open.add(store);
+            return store;
+        } catch (RocksDBException e) {
+            throw translate(e);
+        }
+    }
+
+    /** Missing files count as damage, and so do those of a later version. */
+    private static SortedStoreException translate(RocksDBException e) {
+        String message = String.valueOf(e.getMessage());
+        Status.Code code =
+                e.getStatus() == null ? Status.Code.IOError : e.getStatus().getCode();
+        boolean isDamage =
+                switch (code) {
+                    case Corruption, NotFound, NotSupported, InvalidArgument -> true;
+                    default -> message.contains("No such file");
+                };
+        return new SortedStoreException(isDamage ? Kind.DAMAGED : Kind.FAILED, message, e);
+    }
+
+    private static SortedStoreException closed() {
+        return new SortedStoreException(Kind.UNAVAILABLE, "the store is closed", null);
+    }
+
+    private <T extends @Nullable Object> T call(NativeCall<T> work) {
+        if (isClosed || !lock.readLock().tryLock()) {
+            throw closed();
+        }
+        try {
+            if (isClosed) {
+                throw closed();
+            }
+            return work.run();
+        } catch (RocksDBException e) {
+            failure = e;
+            throw isClosed ? closed() : translate(e);
+        } finally {
+            lock.readLock().unlock();
+        }
+    }
+
+    /** Skips the work during and after {@link #close}, which makes it needless. */
+    private void ifOpen(Runnable work) {
+        if (lock.readLock().tryLock()) {
+            try {
+                if (!isClosed) {
+                    work.run();
+                }
+            } finally {
+                lock.readLock().unlock();
+            }
+        }
+    }
+
+    @Override
+    public StoreSnapshot snapshot() {
+        return call(() -> {
+            RocksDBException earlier = failure;
+            if (earlier != null) {
+                throw earlier;
+            }
+            RocksSnapshot snapshot = new RocksSnapshot();
+            snapshots.add(snapshot);
+            return snapshot;
+        });
+    }
+
+    @Override
+    public void write(StoreBatch batch) {
+        checkSpace.run();
+        List<Map.Entry<byte[], byte[]>> puts = new ArrayList<>(batch.count());
+        List<byte[]> deletes = new ArrayList<>();
+        batch.forEach((key, value) -> puts.add(Map.entry(key, value)), deletes::add);
+        bufferedBytes = call(() -> {
+            try (WriteBatch changes = new WriteBatch()) {
+                for (Map.Entry<byte[], byte[]> put : puts) {
+                    changes.put(put.getKey(), put.getValue());
+                }
+                for (byte[] key : deletes) {
+                    changes.delete(key);
+                }
+                db.write(shared.writes, changes);
+            }
+            return db.getLongProperty("rocksdb.cur-size-active-mem-table");
+        });
+        shared.makeRoom();
+    }
+
+    long bufferedBytes() {
+        return bufferedBytes;
+    }
+
+    /** The writer of another store calls this, so a failure is kept for this store's own. */
+    void beginFlush() {
+        bufferedBytes = 0;
+        ifOpen(() -> {
+            try (FlushOptions options =
+                    new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
+                db.flush(options);
+            } catch (RocksDBException e) {
+                failure = e;
+            }
+        });
+    }
+
+    @Override
+    public void purge() {
+        checkSpace.run();
+        bufferedBytes = call(() -> {
+            db.compactRange(db.getDefaultColumnFamily(), null, null, purges);
+            return 0L;
+        });
+    }
+
+    @Override
+    public long sizeBytes() {
+        return call(() -> db.getLongProperty("rocksdb.total-sst-files-size") + bufferedBytes);
+    }
+
+    @Override
+    public synchronized void close() {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
+        purges.setCanceled(true);
+        db.cancelAllBackgroundWork(false);
+        lock.writeLock().lock();
+        try {
+            snapshots.forEach(RocksSnapshot::free);
+            db.close();
+            purges.close();
+        } finally {
+            lock.writeLock().unlock();
+            shared.open.remove(this);
+        }
+    }
+
+    /** Its monitor guards its own handles and those of its cursors. */
+    private final class RocksSnapshot implements StoreSnapshot {
+        private final Snapshot snapshot = db.getSnapshot();
+        private final ReadOptions reads = new ReadOptions().setSnapshot(snapshot);
+        private final Set<RocksCursor> cursors = new HashSet<>();
+
+        private <T extends @Nullable Object> T read(ReadOptions handle, NativeCall<T> work) {
+            return call(() -> {
+                synchronized (this) {
+                    if (!handle.isOwningHandle()) {
+                        throw closed();
+                    }
+                    return work.run();
+                }
+            });
+        }
+
+        @Override
+        public byte @Nullable [] get(byte[] key) {
+            return read(reads, () -> Optional.ofNullable(db.get(reads, key))).orElse(null);
+        }
+
+        @Override
+        public StoreReader.Cursor scan(byte[] from, byte[] until, boolean isDescending) {
+            return read(reads, () -> {
+                RocksCursor cursor = new RocksCursor(this, from, until, isDescending);
+                cursors.add(cursor);
+                return cursor;
+            });
+        }
+
+        @Override
+        public void close() {
+            ifOpen(this::free);
+        }
+
+        synchronized void free() {
+            if (snapshots.remove(this)) {
+                List.copyOf(cursors).forEach(RocksCursor::free);
+                reads.close();
+                db.releaseSnapshot(snapshot);
+            }
+        }
+    }
+
+    private final class RocksCursor implements StoreReader.Cursor {
+        private final RocksSnapshot owner;
+        private final Slice from;
+        private final Slice until;
+        private final ReadOptions range;
+        private final RocksIterator entries;
+        private final boolean isDescending;
+        private boolean isOver;
+        private byte @Nullable [] key;
+        private byte @Nullable [] value;
+
+        RocksCursor(RocksSnapshot owner, byte[] from, byte[] until, boolean isDescending) {
+            this.owner = owner;
+            this.from = new Slice(from);
+            this.until = new Slice(until);
+            this.range = new ReadOptions()
+                    .setSnapshot(owner.snapshot)
+                    .setIterateLowerBound(this.from)
+                    .setIterateUpperBound(this.until);
+            this.entries = db.newIterator(range);
+            this.isDescending = isDescending;
+            this.isOver = Arrays.compareUnsigned(from, until) >= 0;
+        }
+
+        @Override
+        public boolean next() {
+            return !isOver && owner.read(range, this::move);
+        }
+
+        private boolean move() throws RocksDBException {
+            if (key == null && isDescending) {
+                entries.seekToLast();
+            } else if (key == null) {
+                entries.seekToFirst();
+            } else if (isDescending) {
+                entries.prev();
+            } else {
+                entries.next();
+            }
+            isOver = !entries.isValid();
+            if (isOver) {
+                entries.status(); // A damaged block also ends the iteration.
+                return false;
+            }
+            key = entries.key();
+            value = entries.value();
+            return true;
+        }
+
+        @Override
+        public byte[] key() {
+            return Objects.requireNonNull(key);
+        }
+
+        @Override
+        public byte[] value() {
+            return Objects.requireNonNull(value);
+        }
+
+        @Override
+        public void close() {
+            ifOpen(this::free);
+        }
+
+        void free() {
+            synchronized (owner) {
+                if (owner.cursors.remove(this)) {
+                    entries.close();
+                    range.close();
+                    from.close();
+                    until.close();
+                }
+            }
+        }
+    }
+}

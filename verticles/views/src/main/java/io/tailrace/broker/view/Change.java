@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one record of a source means for a view.
+ *
+ * @param id the row's escaped id; null if the record has no readable key
+ * @param keyShape the names of the key's fields, or how else it is decoded; empty for a text
+ */
+record Change(long offset, int leaderEpoch, Stamp stamp, @Nullable String id, String keyShape, Action action) {
+
+    private static final int OVERHEAD_BYTES = 320;
+
+    sealed interface Action {}
+
+    /**
+     * @param hasPlaceholders whether Debezium has left out long values that did not change
+     * @param oldId the row's id before this change, if that has changed it
+     */
+    record Put(String key, String row, boolean hasPlaceholders, @Nullable String oldId) implements Action {}
+
+    /** @param isMove whether the row continues under another id */
+    record Delete(boolean isMove) implements Action {}
+
+    record Truncate() implements Action {}
+
+    /**
+     * @param defect must not quote the record
+     * @param halts whether the view waits for an operator, instead of removing the row
+     */
+    record Unreadable(String defect, boolean halts) implements Action {}
+
+    long heapBytes() {
+        return OVERHEAD_BYTES
+                + keyShape.length()
+                + (id == null ? 0L : id.length())
+                + (action instanceof Put put ? put.key.length() + 2L * put.row.length() : 0);
+    }
+
+    String place() {
+        return "offset " + offset + " of partition " + stamp.partition();
+    }
+}

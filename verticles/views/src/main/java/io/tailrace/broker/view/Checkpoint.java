@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last record of each batch of a view. A leader needs nothing else but the rows to continue.
+ *
+ * @param viewId differs from the topic's id after a mirror or a restore
+ * @param places by partition of the source
+ * @param isBuilt whether the view has reached the end of its source once
+ * @param completeMs the view has applied all deletions of its rows that were written before this wall time
+ */
+record Checkpoint(Uuid viewId, Uuid sourceId, List<Place> places, boolean isBuilt, long completeMs, Contents contents) {
+
+    private static final int VERSION = 1;
+
+    /** The next offset to derive, with the epoch and the timestamp of what precedes it; each is -1 if unknown. */
+    record Place(long offset, int leaderEpoch, long timestampMs) {
+        static final Place START = new Place(0, -1, -1);
+    }
+
+    /** @param truncation the newest TRUNCATE, which also hides older records that other partitions still have */
+    record Contents(
+            long rows, long unreadableRows, String lastUnreadable, String keyShape, @Nullable Stamp truncation) {
+        static final Contents EMPTY = new Contents(0, 0, "", "", null);
+    }
+
+    static Checkpoint first(Uuid viewId) {
+        return new Checkpoint(viewId, Uuid.ZERO_UUID, List.of(), false, 0, Contents.EMPTY);
+    }
+
+    String encode() {
+        JsonArray positions = new JsonArray();
+        places.forEach(it -> positions.add(JsonArray.of(it.offset, it.leaderEpoch, it.timestampMs)));
+        return new JsonObject()
+                .put("version", VERSION)
+                .put("view", viewId.toString())
+                .put("source", sourceId.toString())
+                .put("positions", positions)
+                .put("built", isBuilt)
+                .put("completeMs", completeMs)
+                .put("rows", contents.rows)
+                .put("unreadableRows", contents.unreadableRows)
+                .put("lastUnreadable", contents.lastUnreadable)
+                .put("keys", contents.keyShape)
+                .put(
+                        "truncation",
+                        contents.truncation == null ? null : HexFormat.of().formatHex(contents.truncation.encode()))
+                .encode();
+    }
+
+    static Checkpoint decode(String text) {
+        JsonObject json = new JsonObject(text);
+        if (json.getInteger("version") != VERSION) {
+            throw new IllegalStateException(
+                    "a later release has written the view, in version " + json.getInteger("version"));
+        }
+        List<Place> places = json.getJsonArray("positions").stream()
+                .map(JsonArray.class::cast)
+                .map(it -> new Place(it.getLong(0), it.getInteger(1), it.getLong(2)))
+                .toList();
+        String truncation = json.getString("truncation");
+        return new Checkpoint(
+                Uuid.fromString(json.getString("view")),
+                Uuid.fromString(json.getString("source")),
+                places,
+                json.getBoolean("built"),
+                json.getLong("completeMs"),
+                new Contents(
+                        json.getLong("rows"),
+                        json.getLong("unreadableRows"),
+                        json.getString("lastUnreadable"),
+                        json.getString("keys"),
+                        truncation == null
+                                ? null
+                                : Stamp.read(ByteBuffer.wrap(HexFormat.of().parseHex(truncation)))));
+    }
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+import io.tailrace.broker.view.Checkpoint.Place;
+import io.tailrace.cluster.store.StoreReader;
+import io.tailrace.protocol.view.ViewDefinition;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what a view's leader reads and writes. It has no clock, thread or I/O but the store that it is given.
+ *
+ * <p><b>Exactly once.</b> A batch ends with the source positions that it has reached, and a log has all of a batch or
+ * none. The host calls {@link #derive} only when the store has applied the whole log. If the outcome of a write is
+ * unknown, it drops the machine and starts another from the stored {@link Checkpoint}.
+ */
+final class Deriver {
+
+    /** Notes stay this long after all partitions have passed them, for late producers and restarted connectors. */
+    static final long NOTE_RETENTION_MS = 3_600_000;
+
+    private static final long EXPIRY_CHECK_MS = 60_000;
+    private static final int MAX_BACKLOG_READS = 4;
+    private static final long MIN_QUEUE_BYTES = 16 << 10;
+    private static final long MAX_QUEUE_BYTES = 1 << 20;
+
+    /**
+     * @param tombstonesMs how long the topic keeps tombstones; empty unless it is compacted
+     * @param isImported whether a mirror or a restore writes it, with the gaps of the original
+     */
+    record Source(Uuid id, int partitions, OptionalLong tombstonesMs, boolean isImported) {}
+
+    private final String name;
+    private final Uuid viewId;
+    private final int maxBatchBytes;
+    private final List<SourcePartition> partitions = new ArrayList<>();
+    private ViewDefinition view;
+    private Checkpoint saved;
+    private Uuid sourceId;
+    private long completeMs;
+
+    /** Null while the topic of that name cannot be used. */
+    private @Nullable Source source;
+
+    private @Nullable Halt sourceHalt;
+    private byte[] expiryFrom = ViewStore.AGES;
+    private long expiryDueMs = Long.MIN_VALUE;
+    private int firstPartition;
+    private boolean hasMoreWork;
+
+    Deriver(String name, Uuid viewId, ViewDefinition view, Checkpoint saved, int maxBatchBytes) {
+        this.name = name;
+        this.viewId = viewId;
+        this.view = view;
+        this.saved = saved;
+        this.maxBatchBytes = maxBatchBytes;
+        this.sourceId = saved.sourceId();
+        this.completeMs = saved.completeMs();
+        saved.places().forEach(place -> partitions.add(new SourcePartition(partitions.size(), place)));
+    }
+
+    /** @param current the topic that has the source's name now */
+    void configure(ViewDefinition definition, @Nullable Source current) {
+        if (!definition.equals(view)) {
+            view = definition;
+            partitions.forEach(SourcePartition::retryNow);
+        }
+        source = null;
+        boolean isNew = sourceId.equals(Uuid.ZERO_UUID);
+        boolean isCopy = !saved.viewId().equals(viewId) && sourceId.equals(saved.sourceId());
+        if (current == null) {
+            sourceHalt = isNew || isCopy ? null : Halt.deletedSource(view.source());
+        } else if (current.partitions < partitions.size() || !(isNew || isCopy || current.id.equals(sourceId))) {
+            sourceHalt = Halt.otherSource(view.source());
+        } else {
+            if (!current.id.equals(sourceId)) {
+                partitions.forEach(it -> it.needsComparison = it.place().timestampMs() >= 0);
+            }
+            sourceHalt = null;
+            source = current;
+            sourceId = current.id;
+            while (partitions.size() < current.partitions) {
+                partitions.add(new SourcePartition(partitions.size(), Place.START));
+            }
+        }
+    }
+
+    /** Returns the reads to begin. Each needs one {@link #onRead}. The changes that wait take at most twice the budget. */
+    List<SourceRead> reads(long budgetBytes, long nowMs) {
+        if (source == null) {
+            return List.of();
+        }
+        long share = Math.clamp(budgetBytes / partitions.size(), MIN_QUEUE_BYTES, MAX_QUEUE_BYTES);
+        long backlogReads =
+                partitions.stream().filter(SourcePartition::isReadingBacklog).count();
+        List<SourceRead> reads = new ArrayList<>();
+        for (SourcePartition partition : partitions.stream()
+                .filter(it -> it.mayRead(share, nowMs))
+                .sorted(Comparator.comparingLong(SourcePartition::askedMs))
+                .toList()) {
+            if (partition.isAtEnd() || backlogReads++ < MAX_BACKLOG_READS) {
+                reads.add(partition.beginRead(share, nowMs));
+            }
+        }
+        return reads;
+    }
+
+    void onRead(SourceRead read, SourceRead.Result result, long nowMs, long wallMs) {
+        SourcePartition partition = partitions.get(read.partition());
+        Source from = source;
+        if (!partition.endRead(read) || from == null) {
+            return;
+        }
+        if (result instanceof SourceRead.Failed it) {
+            partition.onFailure(it.cause(), nowMs);
+        } else if (partition.needsComparison) {
+            compare(partition, read, result, nowMs);
+        } else if (result instanceof SourceRead.Changes it && !mayHaveMissed(partition, it, from, wallMs)) {
+            partition.onChanges(read, it, nowMs);
+        } else if (partition.head() != null) {
+            partition.onFailure("", nowMs); // A halt names the stored position, so the waiting changes come first.
+        } else if (result instanceof SourceRead.OutOfRange it) {
+            onOutOfRange(partition, it, nowMs);
+        } else if (isSkipped(partition)) {
+            partition.acceptsGaps = true;
+        } else {
+            partition.haltFor(
+                    from.tombstonesMs.isPresent()
+                            ? Halt.expiredTombstones(name, partition.index, read.offset())
+                            : Halt.gap(name, partition.index, read.offset()),
+                    nowMs);
+        }
+    }
+
+    /** A copy of the source has the last derived record at the same offset, unless that has expired. */
+    private void compare(SourcePartition partition, SourceRead read, SourceRead.Result result, long nowMs) {
+        partition.needsComparison = result instanceof SourceRead.Changes found
+                && found.changes().stream()
+                        .anyMatch(it -> it.offset() == read.offset()
+                                && it.stamp().timestampMs() != partition.place().timestampMs());
+        if (partition.needsComparison) {
+            partition.haltFor(Halt.otherSource(view.source()), nowMs);
+        }
+    }
+
+    /** The first build accepts gaps in an uncompacted topic, which may have been compacted once. */
+    private boolean mayHaveMissed(SourcePartition partition, SourceRead.Changes found, Source from, long wallMs) {
+        if (!found.hasGap() || partition.acceptsGaps) {
+            return false;
+        }
+        return from.tombstonesMs.isPresent()
+                ? saved.contents().rows() > 0 && wallMs - completeMs > from.tombstonesMs.getAsLong()
+                : saved.isBuilt() && !from.isImported;
+    }
+
+    private void onOutOfRange(SourcePartition partition, SourceRead.OutOfRange log, long nowMs) {
+        Place place = partition.place();
+        long offset = place.offset();
+        boolean isGone = offset < log.logStart();
+        boolean isUnread = !saved.isBuilt() && place.timestampMs() < 0;
+        if (offset == log.logStart() && log.commonEnd() >= offset && place.leaderEpoch() >= 0) {
+            // The derived records have expired, and their epoch with them.
+            partition.continueAt(new Place(offset, -1, place.timestampMs()));
+        } else if (isSkipped(partition) || (isGone && isUnread && view.acceptsIncomplete())) {
+            partition.continueAt(new Place(Math.max(log.logStart(), Math.min(offset, log.commonEnd())), -1, -1));
+        } else if (isGone && isUnread) {
+            partition.haltFor(Halt.startGone(name, partition.index, offset, log.logStart()), nowMs);
+        } else {
+            partition.haltFor(
+                    isGone ? Halt.gap(name, partition.index, offset) : Halt.ahead(name, partition.index, offset),
+                    nowMs);
+        }
+    }
+
+    private boolean isSkipped(SourcePartition partition) {
+        return view.skips().getOrDefault(partition.index, -1L)
+                == partition.place().offset();
+    }
+
+    /** Call this whenever the store has applied all batches so far. Returns the state that it reflects. */
+    ViewProgress settle(long nowMs, long wallMs) {
+        partitions.forEach(SourcePartition::settle);
+        if (saved.contents().rows() == 0
+                && completeMs == 0
+                && partitions.stream().anyMatch(it -> it.head() != null)) {
+            completeMs = wallMs;
+        } else if (currentMs() != SourcePartition.NEVER) {
+            completeMs = wallMs - (nowMs - currentMs());
+        }
+        long done = 0;
+        long lag = source == null ? -1 : 0;
+        String hindrance = source == null ? "its source " + view.source() + " does not exist yet" : "";
+        for (SourcePartition partition : partitions) {
+            SourceRead.Bounds log = partition.log();
+            long offset = partition.place().offset();
+            done += Math.max(0, offset - (log == null ? 0 : log.start()));
+            lag = log == null || lag < 0 ? -1 : lag + Math.max(0, log.end().offset() - offset);
+            hindrance = hindrance.isEmpty() ? partition.hindrance() : hindrance;
+        }
+        return new ViewProgress(saved, currentMs(), done, lag, halt(), hindrance);
+    }
+
+    private long currentMs() {
+        return partitions.stream().mapToLong(SourcePartition::currentMs).min().orElse(SourcePartition.NEVER);
+    }
+
+    /** One order ends the halts of all partitions that have the same remedy. */
+    private @Nullable Halt halt() {
+        List<Halt> halts = partitions.stream()
+                .map(SourcePartition::halt)
+                .filter(Objects::nonNull)
+                .toList();
+        if (sourceHalt != null || halts.isEmpty()) {
+            return sourceHalt;
+        }
+        Halt first = halts.getFirst();
+        List<String> skips = halts.stream()
+                .filter(it -> it.remedy().equals(first.remedy()) && !it.skip().isEmpty())
+                .map(Halt::skip)
+                .toList();
+        String others = skips.size() > 1 ? " (" + skips.size() + " partitions have halted so)" : "";
+        return new Halt(first.cause() + others, first.remedy(), String.join(",", skips));
+    }
+
+    /** Returns the next batch, which may be empty. Call {@link #settle} first. */
+    List<ViewRecord> derive(StoreReader store, long nowMs) {
+        hasMoreWork = false;
+        if (source == null || partitions.stream().anyMatch(it -> it.needsComparison)) {
+            return List.of();
+        }
+        ViewBatch batch = new ViewBatch(store, saved.contents(), maxBatchBytes, partitions.size() > 1);
+        if (nowMs >= expiryDueMs) {
+            byte[] next = batch.expire(completeMs - NOTE_RETENTION_MS, expiryFrom);
+            expiryFrom = next == null ? ViewStore.AGES : next;
+            expiryDueMs = nowMs + (next == null ? EXPIRY_CHECK_MS : ViewHost.TICK_MS);
+        }
+        firstPartition = (firstPartition + 1) % partitions.size();
+        for (int i = 0; i < partitions.size(); i++) {
+            drain(partitions.get((firstPartition + i) % partitions.size()), batch, nowMs);
+        }
+        hasMoreWork = batch.isFull();
+        List<Place> places = partitions.stream().map(SourcePartition::place).toList();
+        boolean isBuilt = saved.isBuilt() || currentMs() != SourcePartition.NEVER;
+        if (batch.records().isEmpty()
+                && saved.equals(
+                        new Checkpoint(viewId, sourceId, places, isBuilt, saved.completeMs(), batch.contents()))) {
+            return List.of();
+        }
+        saved = new Checkpoint(viewId, sourceId, places, isBuilt, completeMs, batch.contents());
+        batch.records().add(new ViewRecord(ViewRecord.CHECKPOINT, saved.encode(), null));
+        return batch.records();
+    }
+
+    /** Returns true if {@link #derive} has stopped at its limit, although its batch may be empty. */
+    boolean hasMoreWork() {
+        return hasMoreWork;
+    }
+
+    private void drain(SourcePartition partition, ViewBatch batch, long nowMs) {
+        for (Change change = partition.head(); change != null && !batch.isFull(); change = partition.head()) {
+            String obstacle = batch.obstacle(change);
+            if (obstacle != null && change.offset() > view.skips().getOrDefault(partition.index, -1L)) {
+                partition.haltFor(Halt.unreadable(name, change, obstacle), nowMs);
+                return;
+            }
+            if (change.action() instanceof Change.Truncate) {
+                byte[] next = batch.truncate(change.stamp(), partition.truncationFrom);
+                if (next != null) {
+                    partition.truncationFrom = next;
+                    return;
+                }
+            } else if (batch.dependsOnOthers(change)
+                    && partitions.stream()
+                            .anyMatch(it -> it.index != partition.index && !it.hasPassedHeadOf(partition, nowMs))) {
+                return;
+            } else {
+                batch.apply(change);
+            }
+            partition.advance();
+        }
+    }
+
+    long queuedBytes() {
+        return partitions.stream().mapToLong(SourcePartition::queuedBytes).sum();
+    }
+}

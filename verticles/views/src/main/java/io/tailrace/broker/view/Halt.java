@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+/**
+ * Why a view needs an operator. It is not stored, because each leader finds it again at the view's position.
+ *
+ * @param skip the entries of {@code view.skip} that end it; empty if none does
+ */
+record Halt(String cause, String remedy, String skip) {
+
+    private static final String CREATE_AGAIN = "Delete the view, and create it again";
+
+    static Halt deletedSource(String source) {
+        return new Halt("its source " + source + " was deleted", CREATE_AGAIN + ".", "");
+    }
+
+    static Halt otherSource(String source) {
+        return new Halt(
+                source + " is not the topic that the view was derived from, but another of that name",
+                CREATE_AGAIN + ". A new snapshot would not remove the rows that were deleted meanwhile.",
+                "");
+    }
+
+    static Halt startGone(String view, int partition, long offset, long start) {
+        return new Halt(
+                "partition " + partition + " of the source has lost its records before offset " + start
+                        + ", so rows that have not changed since would be missing",
+                "Let the connector write a new snapshot, or accept that. Then run: tailrace views skip " + view,
+                partition + ":" + offset);
+    }
+
+    static Halt gap(String view, int partition, long offset) {
+        return withLoss(
+                "partition " + partition + " of the source has lost records from offset " + offset
+                        + " on before the view has read them",
+                view,
+                partition,
+                offset);
+    }
+
+    static Halt expiredTombstones(String view, int partition, long offset) {
+        return withLoss(
+                "the view has been behind for longer than its source's delete.retention.ms, so partition " + partition
+                        + " may have lost deletions from offset " + offset + " on",
+                view,
+                partition,
+                offset);
+    }
+
+    static Halt ahead(String view, int partition, long offset) {
+        return withLoss(
+                "the view is ahead of its source: partition " + partition
+                        + " has been truncated or restored to before offset " + offset,
+                view,
+                partition,
+                offset);
+    }
+
+    private static Halt withLoss(String cause, String view, int partition, long offset) {
+        return new Halt(
+                cause,
+                CREATE_AGAIN + ". To continue although rows may stay outdated or undeleted, run: tailrace views skip "
+                        + view,
+                partition + ":" + offset);
+    }
+
+    static Halt unreadable(String view, Change change, String defect) {
+        return new Halt(
+                "the record at " + change.place() + " of the source cannot be read: " + defect,
+                "Correct its producer, or register its schema. To continue without the record, run: tailrace views skip "
+                        + view,
+                change.stamp().partition() + ":" + change.offset());
+    }
+}

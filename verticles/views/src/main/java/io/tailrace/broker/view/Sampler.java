@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.wire.Range;
+import io.tailrace.protocol.view.ViewDefinition;
+import io.tailrace.protocol.view.ViewPreview;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Makes one preview. It reads the newest records too, because only they have the columns that were added later. */
+final class Sampler {
+
+    private static final int MAX_PARTITIONS = 8;
+    private static final int NEWEST_RECORDS = 20;
+    private static final int READ_BYTES = 256 << 10;
+    private static final int MAX_SHOWN = 5;
+    private static final int MAX_COLUMNS = 2_000;
+
+    private final SourceReader reader;
+    private final ViewDefinition view;
+    private final TopicImage source;
+    private final Map<String, Change.Put> rows = new LinkedHashMap<>();
+    private final Set<String> columns = new LinkedHashSet<>();
+    private final List<String> errors = new ArrayList<>();
+    private String format = "";
+    private int records;
+
+    Sampler(SourceReader reader, ViewDefinition view, TopicImage source) {
+        this.reader = reader;
+        this.view = view;
+        this.source = source;
+    }
+
+    Future<ViewPreview> run() {
+        List<Integer> partitions =
+                source.partitions().stream().map(PartitionImage::index).toList();
+        return LogReads.ranges(reader.logs(), source, partitions).compose(ranges -> {
+            if (ranges.size() < partitions.size()) {
+                throw new LeaderNotAvailableException("A partition of " + source.name() + " is unavailable.");
+            }
+            Future<Long> sampled = Future.succeededFuture(0L);
+            for (Range range : ranges.stream()
+                    .filter(it -> it.from() < it.until())
+                    .limit(MAX_PARTITIONS)
+                    .toList()) {
+                sampled = sampled.compose(previous -> sample(range, range.from()))
+                        .compose(next -> sampleToEnd(range, Math.max(next, range.until() - NEWEST_RECORDS)));
+            }
+            return sampled.map(done -> result(ranges.stream().anyMatch(it -> it.from() > 0)));
+        });
+    }
+
+    private Future<Long> sampleToEnd(Range range, long offset) {
+        return offset >= range.until()
+                ? Future.succeededFuture(offset)
+                : sample(range, offset).compose(next -> sampleToEnd(range, Math.max(next, offset + 1)));
+    }
+
+    /** Returns the offset after the sample. */
+    private Future<Long> sample(Range range, long offset) {
+        SourceRead read = new SourceRead(range.partition(), offset, -1, READ_BYTES, READ_BYTES, false);
+        return reader.read(source, read, this::decoder).map(result -> {
+            if (!(result instanceof SourceRead.Changes found)) {
+                throw new LeaderNotAvailableException(
+                        "Partition " + range.partition() + " of " + source.name() + " cannot be read: "
+                                + (result instanceof SourceRead.Failed it ? it.cause() : Errors.OFFSET_OUT_OF_RANGE));
+            }
+            found.changes().forEach(this::add);
+            return found.nextOffset();
+        });
+    }
+
+    private SourceDecoder decoder() {
+        SourceDecoder decoder = reader.decoder(view, source);
+        decoder.observe((found, names) -> {
+            format = found;
+            names.stream().takeWhile(name -> columns.size() < MAX_COLUMNS).forEach(columns::add);
+        });
+        return decoder;
+    }
+
+    private void add(Change change) {
+        records++;
+        Change.Put previous = rows.remove(change.id());
+        if (change.action() instanceof Change.Put put && !put.hasPlaceholders()) {
+            rows.put(change.id(), put);
+        } else if (change.action() instanceof Change.Put put && previous != null) {
+            rows.put(change.id(), new Change.Put(put.key(), Placeholders.fill(put.row(), previous.row()), false, null));
+        } else if (change.action() instanceof Change.Truncate) {
+            rows.clear();
+        } else if (change.action() instanceof Change.Unreadable it && errors.size() < MAX_SHOWN) {
+            errors.add(change.place() + ": " + it.defect());
+        }
+        if (rows.size() > MAX_SHOWN) {
+            rows.remove(rows.keySet().iterator().next());
+        }
+    }
+
+    private ViewPreview result(boolean isStartGone) {
+        Map<String, String> shown = new LinkedHashMap<>();
+        rows.values().forEach(put -> shown.put(put.key(), put.row()));
+        return new ViewPreview(shown, List.copyOf(columns), format, records, List.copyOf(errors), isStartGone);
+    }
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.broker.view.Checkpoint.Place;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/** A view's progress in one partition of its source: what it has read, what it has derived, and how current that is. */
+final class SourcePartition {
+
+    static final long NEVER = Long.MIN_VALUE;
+
+    /** How much later than a record one with the same timestamp may reach another partition. */
+    private static final long REORDER_MS = 1_000;
+
+    private static final long HALT_RETRY_MS = 2_000;
+    private static final Backoff BACKOFF = new Backoff(20, 1_000);
+    private static final int MIN_READ_BYTES = 16 << 10;
+    private static final int MAX_READ_BYTES = 1 << 20;
+    private static final int MAX_ENDS = 64;
+
+    /** All records from before this time lie below this offset. */
+    private record End(long offset, long atMs) {}
+
+    private record Queued(Change change, long readMs) {}
+
+    final int index;
+
+    /** True until an imported view has compared its last record with this partition, which has another topic id. */
+    boolean needsComparison;
+
+    /** True from an operator's consent to missing records until the end of the partition. */
+    boolean acceptsGaps;
+
+    /** Where the next step of a TRUNCATE begins. */
+    byte[] truncationFrom = ViewStore.IDS;
+
+    private final ArrayDeque<Queued> queue = new ArrayDeque<>();
+    private final ArrayDeque<End> ends = new ArrayDeque<>();
+    private Place place;
+    private long readOffset;
+    private int readEpoch;
+    private int readBytes = MAX_READ_BYTES / 4;
+    private long queuedBytes;
+    private SourceRead.@Nullable Bounds log;
+    private boolean isAtEnd;
+    private @Nullable SourceRead reading;
+    private long askedMs = NEVER;
+    private long retryMs = NEVER;
+    private long currentMs = NEVER;
+    private int failures;
+    private String failure = "";
+    private @Nullable Halt halt;
+
+    SourcePartition(int index, Place place) {
+        this.index = index;
+        this.place = place;
+        this.readOffset = place.offset();
+        this.readEpoch = place.leaderEpoch();
+    }
+
+    Place place() {
+        return place;
+    }
+
+    /** Returns the latest time whose records the view's store is known to reflect. */
+    long currentMs() {
+        return currentMs;
+    }
+
+    long askedMs() {
+        return askedMs;
+    }
+
+    long queuedBytes() {
+        return queuedBytes;
+    }
+
+    SourceRead.@Nullable Bounds log() {
+        return log;
+    }
+
+    @Nullable
+    Halt halt() {
+        return halt;
+    }
+
+    /** Returns what keeps the partition from its end besides the amount of work, or an empty text. */
+    String hindrance() {
+        if (!failure.isEmpty()) {
+            return "partition " + index + " of the source cannot be read: " + failure;
+        }
+        boolean awaitsTransaction =
+                log != null && isAtEnd && log.stableEnd() < log.end().offset();
+        return awaitsTransaction ? "partition " + index + " of the source has an open transaction" : "";
+    }
+
+    boolean isAtEnd() {
+        return isAtEnd;
+    }
+
+    boolean isReadingBacklog() {
+        return reading != null && !reading.waits();
+    }
+
+    boolean mayRead(long maxQueuedBytes, long nowMs) {
+        return reading == null && nowMs >= retryMs && queuedBytes < maxQueuedBytes;
+    }
+
+    SourceRead beginRead(long maxHeapBytes, long nowMs) {
+        SourceRead read = needsComparison
+                ? new SourceRead(index, readOffset - 1, -1, MIN_READ_BYTES, 1, false)
+                : new SourceRead(index, readOffset, readEpoch, readBytes, maxHeapBytes, isAtEnd);
+        reading = read;
+        askedMs = nowMs;
+        return read;
+    }
+
+    /** Returns false if the result is of no use, because a halt has dropped the changes before it. */
+    boolean endRead(SourceRead read) {
+        reading = null;
+        return needsComparison || read.offset() == readOffset;
+    }
+
+    void onFailure(String cause, long nowMs) {
+        failure = cause;
+        isAtEnd = false;
+        retryMs = nowMs + BACKOFF.delayMs(failures++);
+    }
+
+    void onChanges(SourceRead read, SourceRead.Changes found, long nowMs) {
+        failures = 0;
+        failure = "";
+        halt = found.changes().isEmpty() ? null : halt;
+        long bytes = 0;
+        for (Change change : found.changes()) {
+            queue.add(new Queued(change, nowMs));
+            bytes += change.heapBytes();
+        }
+        queuedBytes += bytes;
+        // What is read but not decoded must be read again.
+        readBytes = Math.clamp(
+                bytes >= read.maxHeapBytes() ? readBytes / 2 : readBytes * 5L / 4, MIN_READ_BYTES, MAX_READ_BYTES);
+        readOffset = found.nextOffset();
+        readEpoch = found.leaderEpoch();
+        log = found.log();
+        isAtEnd = readOffset >= found.log().stableEnd();
+        acceptsGaps &= !isAtEnd;
+        if (!found.log().end().isUnknown()) {
+            if (ends.size() == MAX_ENDS) {
+                ends.removeLast();
+            }
+            ends.add(new End(found.log().end().offset(), askedMs));
+        }
+        passHiddenRecords();
+    }
+
+    @Nullable
+    Change head() {
+        return queue.isEmpty() ? null : queue.element().change;
+    }
+
+    /** Moves past the {@link #head}, which is now part of a batch. */
+    void advance() {
+        Change change = queue.remove().change;
+        queuedBytes -= change.heapBytes();
+        place = new Place(
+                change.offset() + 1, change.leaderEpoch(), change.stamp().timestampMs());
+        truncationFrom = ViewStore.IDS;
+        halt = null;
+        passHiddenRecords();
+    }
+
+    private void passHiddenRecords() {
+        if (queue.isEmpty() && readOffset > place.offset()) {
+            place = new Place(readOffset, readEpoch, place.timestampMs());
+        }
+    }
+
+    /** Call this when the store has everything before the {@link #place}. */
+    void settle() {
+        while (!ends.isEmpty() && ends.element().offset <= place.offset()) {
+            currentMs = ends.remove().atMs;
+        }
+    }
+
+    /** Returns true if this partition has no record left that precedes another's head. Of two that wait, the older goes on. */
+    boolean hasPassedHeadOf(SourcePartition other, long nowMs) {
+        Queued waiting = other.queue.element();
+        Stamp stamp = waiting.change.stamp();
+        Change own = head();
+        return currentMs >= waiting.readMs + REORDER_MS
+                || (own == null ? place.timestampMs() : own.stamp().timestampMs()) - REORDER_MS > stamp.timestampMs()
+                || (own != null && own.stamp().hides(stamp) && nowMs >= waiting.readMs + REORDER_MS);
+    }
+
+    /** The place is read again from time to time, because a schema or a replica may arrive. */
+    void haltFor(Halt reason, long nowMs) {
+        continueAt(place);
+        halt = reason;
+        retryMs = nowMs + HALT_RETRY_MS;
+    }
+
+    void retryNow() {
+        retryMs = NEVER;
+    }
+
+    void continueAt(Place next) {
+        place = next;
+        readOffset = next.offset();
+        readEpoch = next.leaderEpoch();
+        queue.clear();
+        ends.clear();
+        queuedBytes = 0;
+        isAtEnd = false;
+        halt = null;
+    }
+}

@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.Gate;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LeaderClaim;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImportState;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.store.SortedStoreException;
+import io.tailrace.cluster.store.StoreSnapshot;
+import io.tailrace.protocol.time.SteadyClock;
+import io.tailrace.protocol.view.ViewDefinition;
+import io.tailrace.protocol.view.ViewStatus;
+import io.vertx.core.Future;
+import io.vertx.core.internal.ContextInternal;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the {@link Deriver} of one view during one leader epoch, on a worker context. */
+final class ViewHost {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ViewHost.class);
+
+    static final long TICK_MS = 100;
+
+    private static final int BATCH_BYTES = 256 << 10;
+    private static final long TIMEOUT_MS = 15_000;
+    private static final long STORE_TIMEOUT_MS = 3_000;
+    private static final Backoff BACKOFF = new Backoff(20, 1_000);
+    private static final short ACKS_ALL = -1;
+
+    final LeaderClaim claim;
+    final long startedMs = SteadyClock.nowMs();
+
+    private final ContextInternal context;
+    private final NodeViews.Dependencies deps;
+    private final SourceReader reader;
+    private final LongSupplier budgetBytes;
+    private final PartitionKey partition;
+    private final Gate gate;
+    private volatile ViewProgress progress = ViewProgress.LOADING;
+    private volatile boolean isClosed;
+    private long ticker = -1;
+    private int failures;
+    private @Nullable Run run;
+
+    ViewHost(
+            ContextInternal context,
+            NodeViews.Dependencies deps,
+            SourceReader reader,
+            LongSupplier budgetBytes,
+            LeaderClaim claim) {
+        this.context = context;
+        this.deps = deps;
+        this.reader = reader;
+        this.budgetBytes = budgetBytes;
+        this.claim = claim;
+        this.partition = claim.partition();
+        this.gate = new Gate(claim, deps.metadata(), (request, reply) -> deps.logs()
+                .askOwn(partition, request)
+                .otherwise(Optional.empty())
+                .onSuccess(reply::accept));
+    }
+
+    void start() {
+        context.runOnContext(started -> load());
+    }
+
+    void close() {
+        isClosed = true;
+        context.runOnContext(closed -> {
+            endRun();
+            gate.close();
+        });
+    }
+
+    ViewProgress progress() {
+        return progress;
+    }
+
+    /** Calls back with true if this node still leads the view. */
+    void prove(Consumer<Boolean> result) {
+        context.runOnContext(asked -> gate.pass(proof -> result.accept(true), () -> result.accept(false)));
+    }
+
+    /**
+     * The first reply shows that the shard is in this epoch, and has written the batches of earlier ones. So the second
+     * has an end that no earlier write can follow.
+     */
+    private void load() {
+        if (!isClosed) {
+            end(Isolation.READ_COMMITTED)
+                    .compose(committed -> end(Isolation.LOG_END))
+                    .compose(this::applied)
+                    .map(this::newRun)
+                    .onComplete(
+                            loaded -> {
+                                run = loaded;
+                                loaded.poll();
+                            },
+                            this::onFailure);
+        }
+    }
+
+    private Future<Long> end(Isolation isolation) {
+        ListOffsets.Part part =
+                new ListOffsets.Part(partition, claim.leaderEpoch(), ListOffsetsRequest.LATEST_TIMESTAMP);
+        return deps.logs()
+                .askOwn(partition, new ListOffsets(isolation, List.of(part)))
+                .map(reply -> reply.results().getFirst())
+                .compose(it -> it.error() == Errors.NONE
+                        ? Future.succeededFuture(it.offset())
+                        : waitFor("its log is not ready: " + it.error()));
+    }
+
+    private Future<Long> applied(long offset) {
+        return Future.fromCompletionStage(deps.stores().whenApplied(partition, offset, STORE_TIMEOUT_MS), context)
+                .compose(isApplied -> isApplied
+                        ? Future.succeededFuture(offset)
+                        : waitFor("the store of its leader has yet to apply its log"));
+    }
+
+    private static Future<Long> waitFor(String cause) {
+        return Future.failedFuture(new ApiException(cause));
+    }
+
+    private StoreSnapshot snapshot(long offset) {
+        StoreSnapshot store = deps.stores().snapshot(partition);
+        if (store.offset() < offset) {
+            store.close();
+            throw new ApiException("the store of its leader is being built again");
+        }
+        return store;
+    }
+
+    private ViewDefinition definition(ClusterImage image) {
+        return image.topic(partition.topicId())
+                .flatMap(topic -> ViewDefinition.of(topic.configs()))
+                .orElseThrow(() -> new ApiException("it has been deleted"));
+    }
+
+    private Run newRun(long end) {
+        try (StoreSnapshot store = snapshot(end)) {
+            return new Run(definition(deps.metadata().image()), ViewStore.checkpoint(store, partition.topicId()), end);
+        }
+    }
+
+    private void endRun() {
+        context.owner().cancelTimer(ticker);
+        if (run != null) {
+            run.charge(0);
+            run.isOver = true;
+            run = null;
+        }
+    }
+
+    private void onFailure(Throwable failure) {
+        endRun();
+        if (isClosed) {
+            return;
+        }
+        String cause = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        boolean isExpected = failure instanceof ApiException
+                || failure instanceof SortedStoreException
+                || failure instanceof BusException;
+        if (!isExpected && failures == 0) {
+            LOG.warn("the view {} starts again from its last batch", partition.topic(), failure);
+        }
+        progress = progress.hinderedBy(cause);
+        ticker = context.setTimer(BACKOFF.delayMs(failures++), due -> load());
+    }
+
+    private void publish(ViewProgress next) {
+        Halt halt = next.halt();
+        if (halt != null && !halt.equals(progress.halt())) {
+            LOG.warn("the view {} has halted, because {}. {}", partition.topic(), halt.cause(), halt.remedy());
+        }
+        // A refused write stays the cause while each new machine tries it again.
+        boolean isRetrying =
+                failures > 0 && progress.saved() != null && next.hindrance().isEmpty();
+        progress = isRetrying ? next.hinderedBy(progress.hindrance()) : next;
+    }
+
+    /** The life of one machine, which ends at the first failure. */
+    private final class Run {
+        private final Deriver machine;
+        private ViewDefinition view;
+        private @Nullable TopicImage source;
+        private long imageVersion = -1;
+        private long end;
+        private long chargedBytes;
+        private boolean isWriting;
+        private boolean isOver;
+
+        Run(ViewDefinition view, Checkpoint saved, long end) {
+            this.machine = new Deriver(partition.topic(), partition.topicId(), view, saved, BATCH_BYTES);
+            this.view = view;
+            this.end = end;
+        }
+
+        void poll() {
+            if (isOver || isClosed) {
+                return;
+            }
+            try {
+                configure(deps.metadata().image());
+                List<ViewRecord> batch = isWriting ? List.of() : derive();
+                machine.reads(budgetBytes.getAsLong(), SteadyClock.nowMs()).forEach(this::read);
+                charge(machine.queuedBytes());
+                boolean isIdle =
+                        progress.lagRecords() == 0 && progress.hindrance().isEmpty();
+                context.owner().cancelTimer(ticker);
+                ticker = context.setTimer(
+                        machine.hasMoreWork() && !isWriting ? 1 : isIdle ? 10 * TICK_MS : TICK_MS, due -> poll());
+                if (!batch.isEmpty()) {
+                    write(batch);
+                }
+            } catch (RuntimeException e) {
+                fail(e);
+            }
+        }
+
+        private void fail(Throwable failure) {
+            if (!isOver) {
+                onFailure(failure);
+            }
+        }
+
+        void charge(long bytes) {
+            reader.memory().add(bytes - chargedBytes);
+            chargedBytes = bytes;
+        }
+
+        private void configure(ClusterImage image) {
+            if (image.version() != imageVersion) {
+                imageVersion = image.version();
+                view = definition(image);
+                source = image.topics().get(view.source());
+                machine.configure(view, source == null ? null : describe(source));
+            }
+        }
+
+        private Deriver.Source describe(TopicImage topic) {
+            var compaction = deps.configs().apply(topic).compaction();
+            return new Deriver.Source(
+                    topic.id(),
+                    topic.partitions().size(),
+                    compaction.compacts() ? OptionalLong.of(compaction.deleteRetentionMs()) : OptionalLong.empty(),
+                    ImportState.follows(topic));
+        }
+
+        private List<ViewRecord> derive() {
+            try (StoreSnapshot store = snapshot(end)) {
+                long nowMs = SteadyClock.nowMs();
+                ViewProgress settled = machine.settle(nowMs, System.currentTimeMillis());
+                failures = settled.state(nowMs) == ViewStatus.State.CURRENT ? 0 : failures;
+                publish(settled);
+                return machine.derive(store, nowMs);
+            }
+        }
+
+        private void read(SourceRead read) {
+            TopicImage topic = Objects.requireNonNull(source);
+            ViewDefinition definition = view;
+            // The result comes as a new task, because a failure can be immediate.
+            reader.read(topic, read, () -> reader.decoder(definition, topic))
+                    .onSuccess(result -> context.runOnContext(later -> {
+                        machine.onRead(read, result, SteadyClock.nowMs(), System.currentTimeMillis());
+                        poll();
+                    }));
+        }
+
+        private void write(List<ViewRecord> records) {
+            isWriting = true;
+            int count = records.size();
+            ByteBuffer batch =
+                    ViewRecord.batch(records, System.currentTimeMillis()).buffer();
+            Append.Part part = new Append.Part(partition, claim.leaderEpoch(), batch);
+            deps.logs()
+                    .askOwn(
+                            partition,
+                            new Append(Append.Origin.VIEW, ACKS_ALL, SteadyClock.nowMs() + TIMEOUT_MS, List.of(part)))
+                    .map(reply -> reply.results().getFirst())
+                    .compose(result -> result.error() == Errors.NONE
+                            ? applied(result.baseOffset() + count)
+                            : waitFor("its log refuses writes: " + result.error()))
+                    .onComplete(
+                            offset -> {
+                                end = offset;
+                                failures = 0;
+                                isWriting = false;
+                                poll();
+                            },
+                            this::fail);
+        }
+    }
+}

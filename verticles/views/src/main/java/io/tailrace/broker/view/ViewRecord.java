@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.protocol.view.ViewKeys;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One record of a view's log. An id has at most one live key: that of its row, or of a note on why it has none. The
+ * tombstone of its old key always precedes the record of the new one.
+ *
+ * @param value JSON; null for a tombstone
+ * @param stamp present in the live record of an id
+ */
+record ViewRecord(String key, @Nullable String value, @Nullable Stamp stamp) {
+
+    static final String CHECKPOINT = ViewKeys.RESERVED + "position";
+
+    /** Before an id: a deletion that must hide older records in other partitions of the source. */
+    static final String DELETED = ViewKeys.RESERVED + "deleted/";
+
+    /** Before an id: its last record could not be read. */
+    static final String UNREADABLE = ViewKeys.RESERVED + "unreadable/";
+
+    /** Before an old id and a place in the database's log: the row that has got another id there. */
+    static final String MOVED = ViewKeys.RESERVED + "moved/";
+
+    private static final String STAMP_HEADER = "source";
+    private static final int OVERHEAD_BYTES = 56;
+
+    static ViewRecord tombstone(String key) {
+        return new ViewRecord(key, null, null);
+    }
+
+    static ViewRecord of(Record record) {
+        Stamp stamp = null;
+        for (Header header : record.headers()) {
+            stamp = header.key().equals(STAMP_HEADER) ? Stamp.read(ByteBuffer.wrap(header.value())) : stamp;
+        }
+        return new ViewRecord(Utils.utf8(record.key()), record.hasValue() ? Utils.utf8(record.value()) : null, stamp);
+    }
+
+    static MemoryRecords batch(List<ViewRecord> records, long wallMs) {
+        return MemoryRecords.withRecords(
+                Compression.NONE, records.stream().map(it -> it.at(wallMs)).toArray(SimpleRecord[]::new));
+    }
+
+    private SimpleRecord at(long wallMs) {
+        Header[] headers =
+                stamp == null ? Record.EMPTY_HEADERS : new Header[] {new RecordHeader(STAMP_HEADER, stamp.encode())};
+        return new SimpleRecord(wallMs, key.getBytes(UTF_8), value == null ? null : value.getBytes(UTF_8), headers);
+    }
+
+    static boolean isRow(String key) {
+        return !key.startsWith(ViewKeys.RESERVED);
+    }
+
+    @Nullable
+    String id() {
+        return isRow(key) || key.startsWith(DELETED) || key.startsWith(UNREADABLE)
+                ? key.substring(key.indexOf('/') + 1)
+                : null;
+    }
+
+    boolean expires() {
+        return key.startsWith(DELETED) || key.startsWith(MOVED);
+    }
+
+    int sizeBytes() {
+        return OVERHEAD_BYTES + Utils.utf8Length(key) + (value == null ? 0 : Utils.utf8Length(value));
+    }
+}

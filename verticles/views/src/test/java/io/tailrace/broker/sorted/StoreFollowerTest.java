@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.sorted;
+
+import static io.tailrace.support.Eventually.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cluster.access.AccessImage;
+import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.LogRequest;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.store.StoreBatch;
+import io.tailrace.cluster.store.StoreEngine;
+import io.tailrace.cluster.store.StoreReader;
+import io.tailrace.cluster.store.StoreSnapshot;
+import io.tailrace.cluster.store.StoreUse;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.log.LogConfig;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.log.disk.RealDisk;
+import io.tailrace.support.Eventually;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The test plays the shard, so that it decides what the log has lost while a store was closed. */
+@Tag("slow")
+class StoreFollowerTest {
+
+    private static final PartitionKey PARTITION = new PartitionKey(new Uuid(1, 1), "t", 0);
+
+    private final Vertx vertx = Vertx.vertx();
+    private final Replica replica = new Replica();
+    private NodeStores stores;
+
+    @TempDir
+    Path root;
+
+    private record Keys(String name, int format) implements StoreUse {
+        @Override
+        public boolean covers(TopicImage topic) {
+            return true;
+        }
+
+        @Override
+        public void apply(TopicImage topic, List<Record> records, StoreBatch batch) {
+            records.forEach(record -> batch.put(Utils.toArray(record.key()), new byte[0]));
+        }
+    }
+
+    private static final class Replica implements LogShards, MetadataView {
+        final NavigableMap<Long, String> log = new ConcurrentSkipListMap<>();
+        volatile ClusterImage image = ClusterImage.empty("c");
+        volatile int epoch;
+
+        @Override
+        @SuppressWarnings("unchecked") // the reply of a Read; nobody looks at that of a ReleaseRead
+        public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
+            return Vertx.currentContext()
+                    .owner()
+                    .timer(5)
+                    .map(due -> request instanceof Read read
+                            ? (R) new Read.Reply(List.of(read(read.parts().getFirst())))
+                            : null);
+        }
+
+        private Read.Result read(Read.Part part) {
+            long end = log.lastKey() + 1;
+            Map.Entry<Long, String> next = log.ceilingEntry(part.fetchOffset());
+            if (part.lastFetchedEpoch() >= 0 && part.lastFetchedEpoch() < epoch) {
+                return new Read.Result(
+                        Errors.NONE, LogRead.Records.empty(0), end, end, 0, null, new Read.Divergence(0, 0));
+            }
+            if (next == null) {
+                return Read.Result.nothing(end, end, 0, true);
+            }
+            SimpleRecord record = new SimpleRecord(next.getValue().getBytes(UTF_8), new byte[0]);
+            ByteBuffer batch = MemoryRecords.withRecords(next.getKey(), Compression.NONE, epoch, record)
+                    .buffer();
+            LogRead.Records records = new LogRead.Records(
+                    List.of(new LogSlice.OfMemory(batch, () -> {})),
+                    batch.remaining(),
+                    next.getKey(),
+                    next.getKey() + 1);
+            return new Read.Result(Errors.NONE, records, end, end, 0, List.of(), null);
+        }
+
+        @Override
+        public Future<Map<Integer, List<DescribePartitions.Reply>>> describe() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public ClusterImage image() {
+            return image;
+        }
+
+        @Override
+        public void onChange(Consumer<ClusterImage> listener) {}
+    }
+
+    @BeforeEach
+    void applyOneRecordAndStop() throws Exception {
+        TopicImage topic =
+                new TopicImage("t", PARTITION.topicId(), List.of(PartitionImage.created(0, List.of(1))), Map.of());
+        replica.image = new ClusterImage(
+                "c",
+                1,
+                1,
+                Map.of("t", topic),
+                Map.of(topic.id(), "t"),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                0,
+                AccessImage.EMPTY);
+        replica.log.put(0L, "old");
+        start(1, 0);
+        assertThat(keys()).containsExactly("old");
+        stores.stop().await();
+        replica.log.clear();
+    }
+
+    @AfterEach
+    void stop() {
+        stores.stop().await();
+        vertx.close().await();
+    }
+
+    private void start(int format, long minFreeBytes) {
+        StoreEngine engine = new RocksEngine(new RealDisk(), root, 8 << 20, minFreeBytes);
+        stores = new NodeStores(
+                vertx,
+                new NodeStores.Dependencies(1, replica, replica, engine, topic -> LogConfig.DEFAULT),
+                List.of(new Keys("keys", format)),
+                1);
+        stores.start().await();
+    }
+
+    private List<String> keys() throws Exception {
+        assertThat(stores.whenApplied(PARTITION, replica.log.lastKey() + 1, Eventually.TIMEOUT.toMillis())
+                        .toCompletableFuture()
+                        .get())
+                .isTrue();
+        List<String> keys = new ArrayList<>();
+        try (StoreSnapshot store = stores.snapshot(PARTITION);
+                StoreReader.Cursor entries = store.scan(new byte[] {1}, new byte[] {-1}, false)) {
+            while (entries.next()) {
+                keys.add(new String(entries.key(), UTF_8));
+            }
+        }
+        return keys;
+    }
+
+    @Test
+    void aStoreContinuesWhereItStopped() throws Exception {
+        replica.log.put(1L, "next");
+        start(1, 0);
+
+        assertThat(keys()).containsExactly("next", "old");
+    }
+
+    @Test
+    void aStoreThatMayHaveMissedATombstoneStartsAgainAndThenCrossesGaps() throws Exception {
+        replica.log.putAll(Map.of(2L, "a", 9L, "b"));
+        start(1, 0);
+
+        assertThat(keys()).containsExactly("a", "b");
+    }
+
+    @Test
+    void aDivergedStoreIsNeverRead() throws Exception {
+        replica.epoch = 1;
+        replica.log.put(0L, "other");
+        start(1, 0);
+
+        assertThat(keys()).containsExactly("other");
+    }
+
+    @Test
+    void aStoreOfAnotherFormatStartsAgain() throws Exception {
+        replica.log.put(0L, "again");
+        start(2, 0);
+
+        assertThat(keys()).containsExactly("again");
+    }
+
+    @Test
+    void aStoreThatCannotWriteIsAProblem() {
+        replica.log.put(1L, "next");
+        start(1, Long.MAX_VALUE);
+
+        eventually(() ->
+                assertThat(stores.problems()).singleElement().asString().contains("t-0", "log.dir.min.free.bytes"));
+    }
+
+    @Test
+    void theStartDeletesOnlyTheStoresOfLostReplicas() throws IOException {
+        Files.createDirectory(root.resolve("notes"));
+        replica.image = ClusterImage.empty("c");
+        start(1, 0);
+
+        assertThat(root.toFile().list()).containsExactly("notes");
+    }
+}

@@ -1,0 +1,452 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.view;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.gateway.decoding.RegistryLag;
+import io.tailrace.protocol.view.ViewDefinition;
+import io.tailrace.protocol.view.ViewStatus;
+import io.tailrace.protocol.view.ViewStatus.State;
+import io.tailrace.schemas.registry.SchemaLookup;
+import io.tailrace.support.TestOptions;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+class DeriverTest {
+
+    private static final String UNCHANGED = "__debezium_unavailable_value";
+
+    private static String row(Object tenant, String value) {
+        return "{'t':'" + tenant + "','v':'" + value + "','hidden':'secret'}";
+    }
+
+    private static String event(String operation, long lsn, String after) {
+        return "{'before':null,'after':" + after + ",'source':{'lsn':" + lsn + ",'ts_ms':5},'op':'" + operation
+                + "','ts_us':" + lsn + "}";
+    }
+
+    private static String key(int id) {
+        return "{'id':" + id + "}";
+    }
+
+    /** Writes what Debezium does for an update of the primary key. */
+    private static void changeKey(ModelView view, long lsn, int from, int to, Object tenant) {
+        Header newKey = new RecordHeader("__debezium.newkey", ModelView.bytes(key(to)));
+        Header oldKey = new RecordHeader("__debezium.oldkey", ModelView.bytes(key(from)));
+        view.write(from % view.source.size(), key(from), event("d", lsn, null), newKey);
+        view.write(from % view.source.size(), key(from), null, newKey);
+        view.write(to % view.source.size(), key(to), event("c", lsn, row(tenant, UNCHANGED)), oldKey);
+    }
+
+    @Test
+    void aNewTenantDeletesTheOldKeyInTheSameBatchAndNothingHiddenIsCopied() {
+        ModelView view = new ModelView(1).write(0, "1", row("a", "x")).run();
+        view.batchBytes = 1;
+
+        view.failOver().run().log.clear();
+        view.write(0, "1", row("b", "y"), new RecordHeader("trace", ModelView.bytes("secret")))
+                .step(false);
+
+        assertThat(view.log).map(it -> ViewRecord.of(it).key()).containsExactly("a/1", "b/1", ViewRecord.CHECKPOINT);
+        assertThat(view.rows()).containsExactly("b/1={'v':'y'}");
+        assertThat(view.log.get(1).headers()).extracting(Header::key).containsExactly("source");
+    }
+
+    @Test
+    void idsAndTenantsDoNotDependOnTheirForm() {
+        ModelView view = new ModelView(1)
+                .write(0, "{'schema':{'type':'struct','doc':'old'},'payload':{'b':2,'a':1}}", "{'t':1,'v':0}")
+                .write(0, "{'a': '1', 'b': 2}", "{'t': '1', 'v' : [1541815603606036481, {'}':'\\''}] }")
+                .write(0, "{'a':'1,2','b':null}", "{'t':1.0,'v':1.10}")
+                .write(0, "x/y", "{'t':'1/*'}")
+                .write(0, "z", "{'t':null,'v':'é\\n'}")
+                .run();
+
+        assertThat(view.rows())
+                .containsExactlyInAnyOrder(
+                        "1/1,2={'v':[1541815603606036481, {'}':'\\''}]}",
+                        "1/1%2C2,%null={'v':1.10}",
+                        "1%2F%2A/x%2Fy={'v':null}",
+                        "/z={'v':'é\\n'}");
+    }
+
+    @Test
+    void connectsLogicalTypesAreApplied() {
+        String decimal =
+                "{'field':'v','type':'bytes','name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'2'}}";
+        String schema = "{'type':'struct','fields':[{'field':'after','type':'struct','fields':[" + decimal + "]}]}";
+        ModelView view = new ModelView(1)
+                .write(0, "1", "{'schema':" + schema + ",'payload':" + event("r", 1, row("a", "B8Y=")) + "}");
+
+        assertThat(view.run().rows()).containsExactly("a/1={'v':19.90}");
+    }
+
+    @Test
+    void eachFormOfDeletionRemovesTheRow() {
+        for (String deletion : Arrays.asList(
+                null, "null", "{'schema':null,'payload':null}", event("d", 2, null), "{'__deleted':'true'}")) {
+            ModelView view = new ModelView(1)
+                    .write(0, "1", row("a", "x"))
+                    .run()
+                    .write(0, "1", deletion)
+                    .run();
+
+            assertThat(view.live()).as(deletion).containsOnlyKeys(ViewRecord.CHECKPOINT);
+        }
+    }
+
+    @Test
+    void aPoisonRecordRemovesItsRowAndIsReportedUntilTheNext() {
+        for (String poison : List.of(
+                "secret",
+                "['secret']",
+                "{'v':'secret'}",
+                "{'t':['secret']}",
+                event("u", 1, "'secret'"),
+                row("a", "x".repeat(1 << 20)))) {
+            ModelView view = new ModelView(1)
+                    .write(0, "1", row("a", "x"))
+                    .write(0, "1", poison)
+                    .run()
+                    .failOver()
+                    .run();
+
+            assertThat(view.rows()).isEmpty();
+            assertThat(view.status().unreadableRows()).isOne();
+            assertThat(view.status().lastUnreadable())
+                    .startsWith("offset 1 of partition 0: ")
+                    .doesNotContain("secret");
+            assertThat(view.write(0, "1", row("a", "y")).run().status().unreadableRows())
+                    .isZero();
+        }
+    }
+
+    @Test
+    void anUnreadableKeyHaltsEachLeaderUntilItIsSkipped() {
+        for (String key : Arrays.asList(null, "{'id':", "{'other':1}", "\0\1", "k".repeat(2_000))) {
+            ModelView view = new ModelView(1)
+                    .write(0, key(1), row("a", "x"))
+                    .write(0, key, row("a", "y"))
+                    .write(0, key(2), row("a", "z"));
+
+            assertThat(view.run().failOver().run().status().state()).as(key).isEqualTo(State.HALTED);
+            assertThat(view.rows()).containsExactly("a/1={'v':'x'}");
+            assertThat(view.skip().rows()).containsExactly("a/1={'v':'x'}", "a/2={'v':'z'}");
+            assertThat(view.write(0, key, row("a", "y")).run().status().skip()).isEqualTo("0:3");
+        }
+    }
+
+    @Test
+    void aDeletionHidesOlderRecordsUntilAllPartitionsHavePassedIt() {
+        ModelView view = new ModelView(2).write(0, "1", row("a", "old")).write(1, "1", null);
+        view.unavailable.add(0);
+        view.run().nowMs += 2 * Deriver.NOTE_RETENTION_MS;
+        view.run().failOver().run().unavailable.clear();
+
+        assertThat(view.run().rows()).isEmpty();
+        view.nowMs += 2 * Deriver.NOTE_RETENTION_MS;
+        assertThat(view.run().live()).containsOnlyKeys(ViewRecord.CHECKPOINT);
+    }
+
+    @Test
+    void offsetsDecideWithinAPartition() {
+        ModelView view = new ModelView(2).writeAt(9, 0, "1", row("a", "x")).writeAt(5, 0, "1", row("a", "y"));
+
+        assertThat(view.run().rows()).containsExactly("a/1={'v':'y'}");
+    }
+
+    @Test
+    void aTruncationResumesAndKeepsTheLaterRowsOfItsMillisecond() {
+        ModelView view = new ModelView(3);
+        IntStream.range(0, 30).forEach(id -> view.writeAt(7, id % 3, key(id), event("c", 1, row("a", "old"))));
+        view.unavailable.add(2);
+        view.writeAt(7, 0, key(99), event("c", 3, row("a", "new"))).run().writeAt(7, 1, null, event("t", 2, null));
+        view.batchBytes = 300;
+
+        view.failOver().step(false);
+        assertThat(view.rows()).hasSizeBetween(2, 20);
+        view.failOver().run().unavailable.clear();
+
+        assertThat(view.run().rows()).containsExactly("a/99={'v':'new'}");
+    }
+
+    @Test
+    void anUnchangedLongValueComesFromThePreviousRow() {
+        ModelView view = new ModelView(1)
+                .write(0, key(1), event("c", 1, row("a", "long")))
+                .write(0, key(1), event("u", 2, row("b", UNCHANGED)))
+                .run()
+                .write(0, key(1), event("u", 3, row("c", UNCHANGED)))
+                .write(0, key(2), event("u", 4, row("c", UNCHANGED)))
+                .write(0, key(3), event("c", 5, row("typed", UNCHANGED)))
+                .run();
+
+        assertThat(view.rows()).containsExactly("c/1={'v':'long'}", "typed/3={'v':'" + UNCHANGED + "'}");
+        assertThat(view.status().lastUnreadable()).contains("offset 3", "no earlier version");
+    }
+
+    @Test
+    void aRepeatedUpdateDoesNotShowALaterTenantsValue() {
+        ModelView view = new ModelView(1)
+                .write(0, key(1), event("c", 1, row("a", "of a")))
+                .write(0, key(1), event("u", 2, row("a", UNCHANGED)))
+                .write(0, key(1), event("u", 3, row("b", "of b")))
+                .write(0, key(1), event("u", 2, row("a", UNCHANGED)));
+
+        assertThat(view.run().rows()).containsExactly("b/1={'v':'of b'}");
+    }
+
+    @Test
+    void aNewKeyWaitsForItsLongValueInAnotherPartition() {
+        ModelView view = new ModelView(2)
+                .write(0, key(2), event("c", 1, row("a", "outdated")))
+                .run();
+        view.write(0, key(2), event("u", 2, row("a", "long"))).unavailable.add(0);
+        changeKey(view, 3, 2, 1, "a");
+        view.write(0, key(2), event("c", 4, row("b", "other")));
+
+        assertThat(view.run().status().state()).isEqualTo(State.BEHIND);
+        view.unavailable.clear();
+        assertThat(view.run().rows()).containsExactly("a/1={'v':'long'}", "b/2={'v':'other'}");
+    }
+
+    @Test
+    void consentToALostStartDoesNotCoverALaterGap() {
+        ModelView view = new ModelView(1).write(0, "1", row("a", "x")).write(0, "2", row("a", "x"));
+        view.starts.put(0, 1L);
+        view.configs.put(ViewDefinition.ACCEPT_INCOMPLETE, "true");
+        view.run()
+                .write(0, "3", row("a", "x"))
+                .write(0, "4", row("a", "x"))
+                .starts
+                .put(0, 3L);
+
+        assertThat(view.run().status().cause()).contains("lost records from offset 2");
+        assertThat(view.skip().rows()).containsExactly("a/2={'v':'x'}", "a/4={'v':'x'}");
+    }
+
+    @Test
+    void compactionOfTheSourceHaltsOnlyAViewThatMayHaveMissedATombstone() {
+        for (long pauseMs : List.of(0L, 100_000L)) {
+            ModelView view = new ModelView(1).write(0, "1", row("a", "x"));
+            view.tombstonesMs = OptionalLong.of(60_000);
+            view.run()
+                    .write(0, "2", row("a", "x"))
+                    .write(0, "2", row("a", "y"))
+                    .source
+                    .getFirst()
+                    .remove(1L);
+            view.nowMs += pauseMs;
+
+            assertThat(view.failOver().run().status().state()).isEqualTo(pauseMs == 0 ? State.CURRENT : State.HALTED);
+            assertThat(view.skip().rows()).hasSize(2);
+        }
+    }
+
+    @Test
+    void aCopyAdoptsOnlyACopyOfItsSourceAndOnlyOnce() {
+        ModelView same = copied().write(0, "3", row("a", "x")).run();
+        assertThat(same.rows()).hasSize(3);
+        same.sourceId = new Uuid(5, 5);
+        assertThat(same.failOver().run().status().cause()).contains("another of that name");
+
+        ModelView shorter = copied();
+        shorter.source.getFirst().pollLastEntry();
+        assertThat(shorter.run().status().cause()).contains("ahead of its source");
+
+        ModelView other = copied();
+        other.source.getFirst().pollLastEntry();
+        other.write(0, "8", row("a", "x")).write(0, "9", row("a", "x"));
+        assertThat(other.run().status().cause()).contains("another of that name");
+        assertThat(other.rows()).hasSize(2);
+    }
+
+    private static ModelView copied() {
+        ModelView view = new ModelView(1)
+                .write(0, "1", row("a", "x"))
+                .write(0, "2", row("a", "x"))
+                .run()
+                .failOver();
+        view.viewId = new Uuid(3, 3);
+        view.sourceId = new Uuid(4, 4);
+        return view;
+    }
+
+    @Test
+    void aViewBuildsIsCurrentAndFallsBehindWhenItsLeaderHangs() {
+        ModelView view = new ModelView(1).write(0, "1", row("a", "x")).write(0, "2", row("a", "x"));
+        view.readRecords = 1;
+
+        view.step(false);
+        assertThat(view.status())
+                .extracting(ViewStatus::state, ViewStatus::doneRecords, ViewStatus::lagRecords)
+                .containsExactly(State.BUILDING, 1L, 1L);
+        assertThat(view.run().status().state()).isEqualTo(State.CURRENT);
+        view.nowMs += ViewProgress.MAX_LAG_MS + 1;
+        assertThat(view.status().state()).isEqualTo(State.BEHIND);
+    }
+
+    @Test
+    void anUnavailableRegistryDelaysARecordAndAnUnknownSchemaHaltsOnlyAnImport() {
+        assertThatThrownBy(() -> withUnknownSchema(false, false)).hasMessageContaining("registry is unavailable");
+        String defect = "its value cannot be decoded: the registry has no schema with id 7";
+        assertThat(withUnknownSchema(true, false)).isEqualTo(new Change.Unreadable(defect, false));
+        assertThat(withUnknownSchema(true, true)).isEqualTo(new Change.Unreadable(defect, true));
+    }
+
+    private Change.Action withUnknownSchema(boolean isAvailable, boolean isImported) {
+        SchemaLookup registry = (SchemaLookup) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {SchemaLookup.class},
+                (proxy, method, arguments) -> switch (method.getName()) {
+                    case "isUsed" -> true;
+                    case "catchUp" ->
+                        isAvailable
+                                ? CompletableFuture.completedFuture(null)
+                                : CompletableFuture.failedFuture(new IOException("no leader"));
+                    default -> Optional.empty();
+                });
+        SourceDecoder decoder = new ModelView(1).decoder(new RegistryLag(registry), isImported);
+        Record record = record(ModelView.bytes("1"), new byte[] {0, 0, 0, 0, 7, 2});
+        Vertx vertx = Vertx.vertx();
+        try {
+            Promise<Change> change = Promise.promise();
+            vertx.runOnContext(
+                    here -> RegistryLag.retrying(() -> vertx.executeBlocking(() -> decoder.decode(0, 0, record)))
+                            .onComplete(change));
+            return change.future().await().action();
+        } finally {
+            vertx.close().await();
+        }
+    }
+
+    private static Record record(byte[] key, byte[] value) {
+        return MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(key, value))
+                .records()
+                .iterator()
+                .next();
+    }
+
+    @Test
+    void readsVersion1OfACheckpoint() {
+        String sample =
+                """
+                {"version":1,"view":"AAAAAAAAAAEAAAAAAAAAAQ","source":"AAAAAAAAAAIAAAAAAAAAAg","positions":[[7,1,1000]],"built":true,\
+                "completeMs":2000,"rows":3,"unreadableRows":0,"lastUnreadable":"","keys":"the fields [id]","truncation":"020406080a"}""";
+
+        assertThat(Checkpoint.decode(sample))
+                .isEqualTo(new Checkpoint(
+                        new Uuid(1, 1),
+                        new Uuid(2, 2),
+                        List.of(new Checkpoint.Place(7, 1, 1000)),
+                        true,
+                        2000,
+                        new Checkpoint.Contents(3, 0, "", "the fields [id]", new Stamp(1, 2, 3, 4, 5))));
+    }
+
+    @Test
+    void damagedRecordsGiveValidRowsOrErrors() {
+        Random random = new Random(TestOptions.seed());
+        SourceDecoder decoder = new ModelView(1).decoder();
+        byte[] alphabet = ModelView.bytes("{}[]':,\\ 0e-.nuÿ\0");
+        for (int i = 0; i < TestOptions.size(3_000, 300_000); i++) {
+            byte[][] parts = {
+                ModelView.bytes(key(12345)), ModelView.bytes(event("u", 1234, "{'t':1234,'v':[12.5,'abc']}"))
+            };
+            byte[] damaged = parts[random.nextInt(2)];
+            damaged[random.nextInt(damaged.length)] = alphabet[random.nextInt(alphabet.length)];
+            Record record = record(parts[0], parts[1]);
+
+            if (decoder.decode(0, 0, record).action() instanceof Change.Put put) {
+                assertThat(new JsonObject(put.row()).fieldNames()).containsExactly("v");
+                assertThat(put.key()).matches("[^/\\x00]*/[^/]*");
+            }
+        }
+    }
+
+    /** The judge is a map that gets the same changes. Partitions lag and are added, batches are lost, and leaders change. */
+    @Test
+    void aViewEqualsItsTable() {
+        TestOptions.seeds(60).forEach(seed -> {
+            Random random = new Random(seed);
+            ModelView view = new ModelView(1 + random.nextInt(3));
+            view.batchBytes = 1 << random.nextInt(6, 13);
+            view.readRecords = 1 + random.nextInt(8);
+            Map<Integer, Map.Entry<Integer, String>> table = new TreeMap<>();
+            for (int lsn = 1; lsn <= 120; lsn++) {
+                change(view, table, lsn, random);
+                switch (random.nextInt(20)) {
+                    case 0 -> view.failOver();
+                    case 1 -> view.step(true);
+                    case 2 -> view.unavailable.add(random.nextInt(3));
+                    case 3 -> view.unavailable.clear();
+                    case 4, 5, 6, 7, 8, 9 -> view.step(false);
+                    default -> {}
+                }
+                if (lsn == 60 && random.nextBoolean()) {
+                    view.source.add(new TreeMap<>());
+                }
+            }
+            view.unavailable.clear();
+
+            assertThat(view.run().rows())
+                    .as("seed %d", seed)
+                    .containsExactlyInAnyOrderElementsOf(table.entrySet().stream()
+                            .map(it -> it.getValue().getKey() + "/" + it.getKey() + "={'v':'"
+                                    + it.getValue().getValue() + "'}")
+                            .toList());
+            assertThat(view.status())
+                    .as("seed %d", seed)
+                    .extracting(ViewStatus::state, ViewStatus::rows, ViewStatus::unreadableRows)
+                    .containsExactly(State.CURRENT, (long) table.size(), 0L);
+        });
+    }
+
+    private static void change(
+            ModelView view, Map<Integer, Map.Entry<Integer, String>> table, long lsn, Random random) {
+        int id = random.nextInt(12);
+        int other = random.nextInt(12);
+        int tenant = random.nextInt(3);
+        int partition = id % view.source.size();
+        int choice = random.nextInt(100);
+        Map.Entry<Integer, String> old = table.remove(id);
+        if (choice == 0) {
+            table.clear();
+            view.write(partition, null, event("t", lsn, null));
+        } else if (old == null || choice < 20) {
+            table.put(id, Map.entry(tenant, "v" + lsn));
+            view.write(partition, key(id), event(old == null ? "c" : "u", lsn, row(tenant, "v" + lsn)));
+        } else if (choice < 40) {
+            view.write(partition, key(id), event("d", lsn, null)).write(partition, key(id), null);
+        } else if (other != id && !table.containsKey(other)) {
+            table.put(other, Map.entry(tenant, old.getValue()));
+            changeKey(view, lsn, id, other, tenant);
+        } else {
+            table.put(id, Map.entry(tenant, old.getValue()));
+            view.write(partition, key(id), event("u", lsn, row(tenant, UNCHANGED)));
+        }
+    }
+}
