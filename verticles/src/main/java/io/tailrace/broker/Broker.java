@@ -29,6 +29,7 @@ import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.http.NotReadyException;
+import io.tailrace.gateway.lookup.ViewStores;
 import io.tailrace.protocol.health.ProblemCode;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.Future;
@@ -307,7 +308,8 @@ public final class Broker {
                 new ClusterApis(nodeId, view, core.nodes),
                 core.schemas,
                 core.metadata.properties(),
-                core.racks);
+                core.racks,
+                new ViewStores.Source(core.stores, core.views::isCurrent));
 
         new LoopbackWatch(config).follow(view);
         HttpGate gate = new HttpGate(() -> core.live.get().http().reach());

@@ -43,6 +43,7 @@ import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.RecentReads;
 import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.Lookups;
+import io.tailrace.gateway.lookup.ViewStores;
 import io.tailrace.gateway.loop.ClientMoves;
 import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.memory.GatewayMemory;
@@ -130,7 +131,8 @@ final class GatewayDeployment {
             KafkaApis apis,
             SchemaRegistry registry,
             NodeProperties properties,
-            RackTraffic racks) {}
+            RackTraffic racks,
+            ViewStores.Source views) {}
 
     /**
      * The access control and TLS settings of the gateway's HTTP port.
@@ -259,7 +261,7 @@ final class GatewayDeployment {
         int nodeId = config.node().id();
         LookupCalls calls = new LookupCalls(nodeId, metadata, peers.racks());
         Lookups.Dependencies deps = new Lookups.Dependencies(
-                nodeId, metadata, peers.logs(), indexes, new RegistryLag(peers.registry()), calls);
+                nodeId, metadata, peers.logs(), indexes, new RegistryLag(peers.registry()), calls, peers.views());
         Lookups lookups = new Lookups(vertx, deps, WorkerLanes.count(memory), memory);
         calls.serve(lookups.server());
         return lookups;

@@ -18,10 +18,12 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tailrace.broker.api.SettingRights;
 import io.tailrace.broker.coordinator.HostedCoordinator;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.ConfirmLeader;
+import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Standing;
@@ -30,6 +32,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -131,6 +134,7 @@ final class DependencyRulesTest {
             "replay",
             "tail",
             "link",
+            "rows",
             "lookup",
             "publish",
             "table",
@@ -205,6 +209,19 @@ final class DependencyRulesTest {
                         "io.tailrace.broker.api..")
                 .should()
                 .callMethod(Standing.class, "isCurrent"));
+    }
+
+    /** Metadata creates topics without configs. */
+    @Test
+    void everyApiWithAClientsTopicConfigsChecksTheirRights() {
+        assertThat(Stream.of(ControllerRequest.CreateTopics.class, ControllerRequest.AlterConfigs.class)
+                        .flatMap(request -> CLASSES.get(request).getConstructorCallsToSelf().stream())
+                        .map(call -> call.getOriginOwner())
+                        .filter(sender -> sender.getPackageName().startsWith("io.tailrace.broker.api"))
+                        .map(JavaClass::getSimpleName)
+                        .filter(sender ->
+                                !callersOf(SettingRights.class, "<init>").contains(sender)))
+                .containsOnly("MetadataApi");
     }
 
     private static List<String> callersOf(Class<?> owner, String member) {

@@ -44,6 +44,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterAll;
@@ -264,10 +265,16 @@ public final class TokenRulesIT {
             new FrameRule(ClientFrame.Unsubscribe.class, VALID, "'type':'unsub','id':1", "unsubbed"),
             new FrameRule(ClientFrame.Unwatch.class, VALID, "'type':'unwatch','id':1", "unwatched"));
 
-    @Test
-    void everyFrameAdmitsOnlyTheTokensOfItsRule() throws Exception {
+    /** Returns at least one frame of each type, for the key {@code k} of the topic {@code news}, with the type of its answer. */
+    public static Map<String, String> frames() {
         assertThat(FRAMES.stream().<Class<?>>map(FrameRule::type).distinct())
                 .containsExactlyInAnyOrder(ClientFrame.class.getPermittedSubclasses());
+        return FRAMES.stream().collect(Collectors.toMap(it -> "{" + it.text() + "}", FrameRule::answer));
+    }
+
+    @Test
+    void everyFrameAdmitsOnlyTheTokensOfItsRule() throws Exception {
+        assertThat(frames()).hasSameSizeAs(FRAMES);
 
         Map<String, Set<Kind>> rules = new HashMap<>();
         Map<String, Set<Kind>> admitted = new HashMap<>();

@@ -183,6 +183,25 @@ public sealed interface LookupCall {
      */
     record Strays(KeyLayout layout, Map<Integer, Long> checkedUntil) implements LookupCall {}
 
+    /** Searches the store of a view, once that has applied the records before {@code minOffset}. The response is {@link FoundRows}. */
+    record FindRows(PartitionKey partition, long minOffset, RowQuery query) implements LookupCall {}
+
+    /**
+     * @param offset the result reflects exactly the records before this offset
+     * @param leaderEpoch that of the responding leader
+     */
+    record FoundRows(long offset, int leaderEpoch, RowQuery.Result result) implements LookupCall {}
+
+    /** Asks for the state of a view, and for the rows that some of its records have replaced. The response is {@link Replaced}. */
+    record FindReplaced(PartitionKey partition, long minOffset, PackedOffsets offsets) implements LookupCall {}
+
+    /**
+     * @param records each has the offset of the record that replaced it; see {@link SelectedRecords}
+     * @param count how many of the offsets the response covers; 0 if the store has forgotten the first one
+     * @param isCurrent false while the view is being built, is halted, or is behind its source
+     */
+    record Replaced(ByteBuffer records, int count, boolean isCurrent) implements LookupCall {}
+
     /** Tells a replica about the sender's indexes of its partitions. The response tells about the receiver's. */
     record Indexes(int node, List<KeyIndexes.Status> statuses) implements LookupCall {}
 

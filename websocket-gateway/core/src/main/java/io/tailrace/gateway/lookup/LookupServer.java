@@ -3,6 +3,7 @@ package io.tailrace.gateway.lookup;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.gateway.batch.KeyIndex;
 import io.tailrace.gateway.index.KeyIndexes;
 import io.tailrace.gateway.lookup.LookupCall.Failed;
 import io.tailrace.gateway.lookup.LookupCall.Find;
@@ -38,6 +39,7 @@ public final class LookupServer {
     private final KeyIndexes own;
     private final ReplicaIndexes indexes;
     private final LookupWorkers workers;
+    private final ViewStores views;
     private final KeyHashesCache keySets;
     private final MemoryAccount memory;
 
@@ -46,12 +48,14 @@ public final class LookupServer {
             KeyIndexes own,
             ReplicaIndexes indexes,
             LookupWorkers workers,
+            ViewStores views,
             KeyHashesCache keySets,
             MemoryAccount memory) {
         this.context = context;
         this.own = own;
         this.indexes = indexes;
         this.workers = workers;
+        this.views = views;
         this.keySets = keySets;
         this.memory = memory;
     }
@@ -79,6 +83,15 @@ public final class LookupServer {
                                 .sum(),
                         () -> find(it));
             case Select it -> select(it);
+            case LookupCall.FindRows it ->
+                admit(
+                        RowScan.Limits.DEFAULT.resultBytes()
+                                + heapBytes(it.query().ranges().stream()
+                                        .map(KeyIndex.Entry::text)
+                                        .toList()),
+                        () -> views.findRows(it));
+            case LookupCall.FindReplaced it ->
+                admit(RowScan.Limits.DEFAULT.resultBytes(), () -> views.findReplaced(it));
             case FindStrays it -> admit((long) QUERY_BYTES * it.checkedUntil().size(), () -> workers.findStrays(it));
             case FindLatest it ->
                 indexes.serves(it.partition())

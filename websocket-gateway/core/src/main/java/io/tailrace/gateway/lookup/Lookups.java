@@ -52,7 +52,8 @@ public final class Lookups implements KeyLookups {
             LogShards logs,
             KeyIndexes indexes,
             RegistryLag registry,
-            LookupPeers peers) {}
+            LookupPeers peers,
+            ViewStores.Source views) {}
 
     private final int nodeId;
     private final MetadataView metadata;
@@ -61,6 +62,7 @@ public final class Lookups implements KeyLookups {
     private final LookupWorkers workers;
 
     private final LookupServer server;
+    private final ViewStores views;
     private final Map<PartitionKey, String> remoteProblems = new ConcurrentHashMap<>();
 
     public Lookups(Vertx vertx, Dependencies deps, int lanes, MemoryPlan memory) {
@@ -70,9 +72,10 @@ public final class Lookups implements KeyLookups {
         this.peers = deps.peers;
         this.indexes = new ReplicaIndexes(vertx, deps, context);
         this.workers = new LookupWorkers(vertx, deps, indexes, lanes, memory.account(MemoryUse.KEY_SEARCHES));
+        this.views = new ViewStores(vertx, deps, lanes);
         KeyHashesCache keySets = new KeyHashesCache(memory.account(MemoryUse.KEY_SETS));
         this.server = new LookupServer(
-                context, deps.indexes, indexes, workers, keySets, memory.account(MemoryUse.PEER_LOOKUPS));
+                context, deps.indexes, indexes, workers, views, keySets, memory.account(MemoryUse.PEER_LOOKUPS));
     }
 
     /** Returns the handler for the requests of other nodes. */
@@ -142,6 +145,24 @@ public final class Lookups implements KeyLookups {
                 () -> ask(leader, partition, call, LatestSearch.INDEX_WAIT_MS + LatestSearch.MAX_MS)
                         .map(Latest.class::cast),
                 () -> findLatest(call));
+    }
+
+    public Future<LookupCall.FoundRows> findRows(LookupCall.FindRows call) {
+        return inStore(call.partition(), call, () -> views.findRows(call), LookupCall.FoundRows.class);
+    }
+
+    public Future<LookupCall.Replaced> findReplaced(LookupCall.FindReplaced call) {
+        return inStore(call.partition(), call, () -> views.findReplaced(call), LookupCall.Replaced.class);
+    }
+
+    private <T> Future<T> inStore(PartitionKey view, LookupCall call, Supplier<Future<T>> here, Class<T> response) {
+        int leader = leader(metadata.image(), view);
+        return atLeader(
+                leader,
+                Set.of(view),
+                here,
+                () -> ask(leader, Set.of(view), call, ViewStores.WAIT_MS).map(response::cast),
+                () -> inStore(view, call, here, response));
     }
 
     /** Asks the node that leads the call's partitions. It fails if one of them gets another leader meanwhile. */

@@ -329,6 +329,11 @@ public final class GatewayMemory implements Shareable {
         return state.isOverLimit();
     }
 
+    /** Returns true while the state exceeds even the allowance for connected clients and probes. */
+    public boolean isFarOverLimit() {
+        return stateBytes() > connectionLimitBytes();
+    }
+
     boolean isOverUndecodedLimit() {
         return undecodedBytes.get() > maxDirectBytes / 8;
     }

@@ -19,6 +19,15 @@ sealed interface Cursor {
         return token == null ? 0 : 80L * token.positions().size();
     }
 
+    /** Returns the last change of a selection that a reader at this cursor does not need. */
+    default long lastUnneeded(long selection, Changes changes) {
+        return switch (this) {
+            case Snapshot it when it.selection == selection -> it.since;
+            case Round it when it.selection == selection -> it.since;
+            default -> changes.last();
+        };
+    }
+
     /** The client has got nothing yet. It has the rows that its token describes, if any. */
     record Start(@Nullable TableToken token) implements Cursor {}
 

@@ -19,7 +19,7 @@ final class Selection {
     /** A client's token grows by a suffix for each change, so it gets a whole one after this many. */
     private static final int MAX_SUFFIXES = 64;
 
-    private static final AtomicLong IDS = new AtomicLong();
+    static final AtomicLong IDS = new AtomicLong();
 
     final long id = IDS.incrementAndGet();
     final View view;
@@ -71,11 +71,7 @@ final class Selection {
 
     /** Returns the last change that a reader at this cursor does not need. */
     long lastUnneeded(Cursor cursor) {
-        return switch (cursor) {
-            case Cursor.Snapshot it when it.selection() == id -> it.since();
-            case Cursor.Round it when it.selection() == id -> it.since();
-            default -> changes.last();
-        };
+        return cursor.lastUnneeded(id, changes);
     }
 
     /** Returns the page that follows a cursor, once the matches have settled. Throws if it needs a schema that the node lacks. */

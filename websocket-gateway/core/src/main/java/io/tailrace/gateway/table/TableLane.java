@@ -201,7 +201,7 @@ final class TableLane {
                     mayFallBack ? ErrorCode.LIMIT : ErrorCode.TOO_LARGE,
                     "the table of " + topic.name() + " does not fit into the " + (memory.maxRowBytes >> 20)
                             + " MiB that this node has for all tables; select fewer rows, best by a key prefix,"
-                            + " or use a larger heap (TAILRACE_HEAP)");
+                            + " create a view (tailrace views create), or use a larger heap (TAILRACE_HEAP)");
             return;
         }
         TableHost host = hosts.get(source);

@@ -12,6 +12,9 @@ final class TableMemory {
     long rowBytes;
     long changeBytes;
 
+    /** The bytes in the {@link RowCache}s of views. */
+    long cachedBytes;
+
     /** The part of the rows' bytes that {@link Window}s take. */
     long windowBytes;
 
@@ -59,6 +62,6 @@ final class TableMemory {
     }
 
     long usedBytes() {
-        return rowBytes + changeBytes;
+        return rowBytes + changeBytes + cachedBytes;
     }
 }

@@ -11,7 +11,9 @@ import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.tail.TailReaders;
 import io.tailrace.log.LogConfig;
+import io.tailrace.protocol.view.ViewDefinition;
 import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +55,8 @@ public final class Tables {
     final LagWatch watch;
 
     private final List<TableLane> lanes;
+    private final ViewTables views;
+    private final MetadataView metadata;
     private final Map<Uuid, Integer> readers = new ConcurrentHashMap<>();
 
     /** @param maxBytes the heap for all tables together */
@@ -61,13 +65,23 @@ public final class Tables {
         this.lanes = WorkerLanes.create(vertx, "tailrace-tables", laneCount).stream()
                 .map(context -> new TableLane(this, context, deps, new TableMemory(limitBytes, laneCount)))
                 .toList();
-        this.watch =
-                new LagWatch(WorkerLanes.create(vertx, "tailrace-table-lag", 1).getFirst(), lanes);
+        ContextInternal judge =
+                WorkerLanes.create(vertx, "tailrace-table-lag", 1).getFirst();
+        this.watch = new LagWatch(judge, lanes);
+        this.views = new ViewTables(
+                WorkerLanes.create(vertx, "tailrace-view-tables", 1).getFirst(), judge, deps, limitBytes);
+        this.metadata = deps.metadata;
     }
 
     /** Opens a table for a client. The view's filter must already be limited to the keys that the client may read. */
     public PageReader open(
             Uuid topicId, Partitions partitions, View view, TableQuery query, PageReader.Listener listener) {
+        if (metadata.image()
+                .topic(topicId)
+                .filter(it -> ViewDefinition.isView(it.configs()))
+                .isPresent()) {
+            return views.open(topicId, view, query, listener);
+        }
         int width = Math.min(lanes.size(), 1 + countReader(topicId, 1) / READERS_PER_LANE);
         int distance =
                 view.filter().restrictsKey() ? 1 + Math.floorMod(view.filter().hashCode(), width) : 0;
@@ -77,7 +91,7 @@ public final class Tables {
 
     /** Returns how far the slowest table that has readers is behind its topic. */
     public long lagMs() {
-        return watch.lagMs();
+        return Math.max(watch.lagMs(), views.lagMs());
     }
 
     /** Returns a message for the status while a table of a compacted topic has a key in several partitions. */
@@ -99,6 +113,7 @@ public final class Tables {
     /** Stops all tables. Call it after the connections have closed. */
     public void close() {
         lanes.forEach(TableLane::close);
+        views.close();
     }
 
     int countReader(Uuid topicId, int change) {

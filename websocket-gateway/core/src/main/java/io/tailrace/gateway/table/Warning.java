@@ -12,11 +12,11 @@ enum Warning {
     KEY_SCHEMA(
             "key-schema",
             "the topic's keys have several schemas, and equal ids with different schemas are different rows;"
-                    + " if the key's schema has changed, delete the old keys or fill a new topic"),
+                    + " if the key's schema has changed, read the topic through a view (tailrace views create)"),
     MEMORY(
             "memory",
             "the topic exceeds the node's memory for tables, so each filter on values reads all of it;"
-                    + " select rows by a key prefix, or use a larger heap (TAILRACE_HEAP)"),
+                    + " select rows by a key prefix, create a view (tailrace views create), or use a larger heap (TAILRACE_HEAP)"),
     ORDER("order", "no row has had a value in one of the fields of orderBy; check its spelling"),
     KEYS_SPLIT(
             "keys-split",

@@ -3,6 +3,7 @@ package io.tailrace.gateway.lookup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.cluster.bus.ConfirmLeader;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
@@ -13,9 +14,15 @@ import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Lease;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.store.MapStore;
+import io.tailrace.cluster.store.ReplicaStores;
+import io.tailrace.cluster.store.StoreBatch;
+import io.tailrace.cluster.store.StorePosition;
+import io.tailrace.cluster.store.StoreSnapshot;
 import io.tailrace.gateway.index.KeyIndexes;
 import io.tailrace.gateway.link.ReadLink;
 import io.tailrace.gateway.link.ReadMessages;
@@ -28,6 +35,7 @@ import io.tailrace.gateway.log.WantedKeys;
 import io.tailrace.gateway.log.Workers;
 import io.tailrace.gateway.lookup.LookupCall.Selected;
 import io.tailrace.gateway.memory.GatewayMemory;
+import io.tailrace.gateway.rows.ViewRows;
 import io.tailrace.gateway.tail.TailReaders;
 import io.tailrace.gateway.tail.Tails;
 import io.tailrace.log.LogConfig;
@@ -48,6 +56,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -67,6 +77,9 @@ public final class OnePartition implements MetadataView {
     public static final PartitionKey KEY = new PartitionKey(Uuid.ONE_UUID, "t", 0);
 
     public volatile boolean isDown;
+    public volatile Map<String, String> configs = Map.of();
+    public volatile Lease lease = Lease.HELD;
+    public volatile boolean isViewCurrent = true;
 
     /** The number of partitions, which all show the same log. */
     public volatile int copies = 1;
@@ -115,7 +128,7 @@ public final class OnePartition implements MetadataView {
     }
 
     /** Sets the replicas. The first one leads. */
-    synchronized void assign(Integer... ids) {
+    public synchronized void assign(Integer... ids) {
         replicas = List.of(ids);
         leaderEpoch++;
         listeners.forEach(listener -> listener.accept(image()));
@@ -175,7 +188,7 @@ public final class OnePartition implements MetadataView {
                 none.clusterId(),
                 none.version(),
                 none.controllerId(),
-                Map.of("t", new TopicImage("t", Uuid.ONE_UUID, partitions, Map.of())),
+                Map.of("t", new TopicImage("t", Uuid.ONE_UUID, partitions, configs)),
                 Map.of(Uuid.ONE_UUID, "t"),
                 brokers,
                 none.brokerConfigs(),
@@ -191,7 +204,12 @@ public final class OnePartition implements MetadataView {
         listeners.add(listener);
     }
 
-    public final class Node implements LogShards, LookupPeers {
+    @Override
+    public Lease lease() {
+        return lease;
+    }
+
+    public final class Node implements LogShards, LookupPeers, ReplicaStores {
         public final Lookups lookups;
 
         /** The bytes of the records that have come from other nodes. */
@@ -218,7 +236,14 @@ public final class OnePartition implements MetadataView {
                     new KeyIndexes.Settings(id, new RealDisk(), dir.resolve("node" + id), 0, 2));
             this.lookups = new Lookups(
                     vertx,
-                    new Lookups.Dependencies(id, OnePartition.this, this, indexes, null, this),
+                    new Lookups.Dependencies(
+                            id,
+                            OnePartition.this,
+                            this,
+                            indexes,
+                            null,
+                            this,
+                            new ViewStores.Source(this, view -> isViewCurrent)),
                     2,
                     new MemoryPlan(8 * lookupBytes));
             GatewayMemory memory = GatewayMemory.of(vertx);
@@ -238,6 +263,32 @@ public final class OnePartition implements MetadataView {
                             it -> receivedBytes.addAndGet(it.result().records().sizeBytes()))
                     .onComplete(found);
             return found.future();
+        }
+
+        /** Returns the store of a view that has applied the whole log. */
+        @Override
+        public StoreSnapshot snapshot(PartitionKey partition) {
+            MapStore store = new MapStore();
+            StoreBatch batch = new StoreBatch(store.snapshot());
+            synchronized (OnePartition.this) {
+                ViewRows.apply(
+                        image().topics().get("t"),
+                        records.entrySet().stream()
+                                .map(it -> MemoryRecords.withRecords(it.getKey(), Compression.NONE, it.getValue())
+                                        .records()
+                                        .iterator()
+                                        .next())
+                                .toList(),
+                        batch);
+                new StorePosition(1, end, logEpoch).addTo(batch);
+            }
+            store.write(batch);
+            return store.snapshot();
+        }
+
+        @Override
+        public CompletionStage<Boolean> whenApplied(PartitionKey partition, long offset, long timeoutMs) {
+            return CompletableFuture.completedFuture(true);
         }
 
         private ReadLink linkTo(int leader) {
@@ -278,6 +329,7 @@ public final class OnePartition implements MetadataView {
                             new ListOffsets.Reply(it.parts().stream()
                                     .map(OnePartition.this::locate)
                                     .toList());
+                        case ConfirmLeader it -> Optional.empty();
                         default -> ReleaseRead.Reply.DONE;
                     });
         }

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.gateway;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Http;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tables on a view of a real node, over each transport. */
+@Timeout(300)
+final class ViewTablesIT {
+
+    private static final String WINDOW =
+            ",'filter':{'keyPrefix':'a/','json':{'open':true}},'orderBy':'-n','limit':2,'total':true";
+
+    @TempDir
+    static Path dir;
+
+    private static BrokerFixture node;
+    private static KafkaProducer<String, String> producer;
+
+    @BeforeAll
+    static void start() {
+        node = BrokerFixture.start(dir);
+        producer = node.textProducer();
+    }
+
+    @AfterAll
+    static void stop() {
+        producer.close();
+        node.close();
+    }
+
+    private static void createView(String name) {
+        node.topic(name + "-source", 2);
+        node.topic(
+                name,
+                1,
+                "view.source",
+                name + "-source",
+                "view.by",
+                "tenant",
+                "view.columns",
+                "n,open",
+                "view.indexes",
+                "n");
+    }
+
+    /** @param tenant null deletes the row */
+    private static void write(String view, int id, String tenant, boolean isOpen) throws Exception {
+        producer.send(new ProducerRecord<>(
+                        view + "-source",
+                        "" + id,
+                        tenant == null
+                                ? null
+                                : JsonObject.of("tenant", tenant, "n", id, "open", isOpen)
+                                        .encode()))
+                .get();
+    }
+
+    private static Socket socket() {
+        Socket socket = Socket.open(Http.CLIENT, URI.create("ws://127.0.0.1:" + node.httpPort() + "/v1/socket"));
+        socket.send("{\"type\":\"hello\"}");
+        return socket;
+    }
+
+    @Test
+    void aWindowFollowsItsViewOverEveryTransport() throws Exception {
+        createView("all");
+        for (int id = 1; id <= 7; id++) {
+            write("all", id, "a", true);
+        }
+        PollingClient polling = new PollingClient(List.of(node.httpPort()));
+        polling.send("{'type':'hello'}", ShownTable.open("all", WINDOW));
+        URI events = URI.create(node.web() + "v1/topics/all/records?mode=table&orderBy=-n&limit=2&total=true&filter="
+                + URLEncoder.encode("{\"keyPrefix\":\"a/\",\"json\":{\"open\":true}}", UTF_8));
+        try (Socket socket = socket();
+                Stream<String> lines = Http.CLIENT
+                        .send(HttpRequest.newBuilder(events).build(), HttpResponse.BodyHandlers.ofLines())
+                        .body()) {
+            List<ShownTable> pages = List.of(
+                    new ShownTable(() -> polling.next("rows")),
+                    ShownTable.of(socket, "all", WINDOW),
+                    ShownTable.of(lines));
+            for (ShownTable page : pages) {
+                page.await("live", 7, List.of("a/7", "a/6"));
+            }
+
+            write("all", 7, "b", true);
+            write("all", 6, null, true);
+            write("all", 5, "a", false);
+            write("all", 1, "a", false);
+
+            for (ShownTable page : pages) {
+                page.await("live", 3, List.of("a/4", "a/3"));
+            }
+        }
+    }
+
+    @Test
+    void aTableWithoutALimitResumesWithOnlyItsChanges() throws Exception {
+        createView("resumed");
+        String own = ",'filter':{'keyPrefix':'a/'}";
+        write("resumed", 1, "a", true);
+        write("resumed", 2, "a", true);
+        try (Socket first = socket();
+                Socket second = socket()) {
+            ShownTable page = ShownTable.of(first, "resumed", own);
+            String token =
+                    page.await("live", -1, List.of("a/1", "a/2")).getLast().getString("token");
+            write("resumed", 2, "b", true);
+            write("resumed", 3, "a", true);
+            page.await("live", -1, List.of("a/1", "a/3"));
+
+            List<JsonObject> frames = ShownTable.of(second, "resumed", own + ",'token':'" + token + "'")
+                    .await("live", -1, List.of("a/3"));
+
+            assertThat(frames).noneMatch(it -> it.containsKey("reset"));
+            assertThat(frames.stream().flatMap(it -> it.getJsonArray("removed").stream()))
+                    .containsExactly("a/2");
+        }
+    }
+
+    @Test
+    void aTableIsPartialWithoutItsSourceAndEndsWithItsView() throws Exception {
+        createView("ending");
+        try (Socket socket = socket();
+                Admin admin = node.admin()) {
+            ShownTable page = ShownTable.of(socket, "ending", WINDOW);
+            page.await("live", 0, List.of());
+            write("ending", 1, "a", true);
+            page.await("live", 1, List.of("a/1"));
+
+            admin.deleteTopics(List.of("ending-source")).all().get();
+            page.await("partial", 1, List.of("a/1"));
+
+            admin.deleteTopics(List.of("ending")).all().get();
+            assertThat(socket.next("err").getString("code")).isEqualTo("unknown-topic");
+        }
+    }
+
+    @Test
+    void aNodeWithoutAnAuthorizerRefusesAClaim() {
+        assertThatThrownBy(() -> node.topic(
+                        "open", 1, "view.source", "s", "view.by", "tenant", "view.columns", "n", "view.claim", "org"))
+                .hasStackTraceContaining("authorizer.class.name");
+    }
+
+    @Test
+    void aQueryThatCannotMatchGetsAnErrorInsteadOfNoRows() throws Exception {
+        createView("odd");
+        write("odd", 1, "a", true);
+        Map<String, String> mistakes = Map.of(
+                ",'orderBy':'m'", "no column \"m\"; it has n, open",
+                ",'filter':{'json':{'tenant':'a'}}", "no column \"tenant\"",
+                ",'filter':{'keyJson':{'id':1}}", "test the columns",
+                ",'filter':{'json':{'n':{'gt':'2027-01-01'}}}", "the field is a number");
+        try (Socket good = socket();
+                Socket socket = socket()) {
+            ShownTable.of(good, "odd", "").await("live", -1, List.of("a/1"));
+            for (Map.Entry<String, String> mistake : mistakes.entrySet()) {
+                socket.send(ShownTable.open("odd", mistake.getKey()));
+                assertThat(socket.next("rows", "err").getString("text")).contains(mistake.getValue());
+            }
+        }
+    }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.lookup;
+
+import io.tailrace.cluster.bus.Authority.Proof;
+import io.tailrace.cluster.bus.Gate;
+import io.tailrace.cluster.bus.LeaderClaim;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.store.ReplicaStores;
+import io.tailrace.cluster.store.SortedStoreException;
+import io.tailrace.cluster.store.StoreSnapshot;
+import io.tailrace.gateway.batch.SelectedRecords;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.WorkerLanes;
+import io.tailrace.gateway.rows.ReplacedRows;
+import io.tailrace.protocol.view.ViewDefinition;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Answers look-ups from the stores of the views that this node leads. Thread-safe; futures complete on the caller's context. */
+public final class ViewStores {
+
+    /** How long a look-up waits for a store that is behind its caller. */
+    static final long WAIT_MS = 1_000;
+
+    private final VertxInternal vertx;
+    private final int nodeId;
+    private final MetadataView metadata;
+    private final LogShards logs;
+    private final ReplicaStores stores;
+    private final Predicate<Uuid> isCurrent;
+
+    /** The changes of open tables wait for look-ups by key, so scans have other threads. */
+    private final List<ContextInternal> keyLanes;
+
+    private final List<ContextInternal> scanLanes;
+    private final AtomicLong calls = new AtomicLong();
+
+    /** @param isCurrent tells whether this node derives a view, and is up to date with its source */
+    public record Source(ReplicaStores stores, Predicate<Uuid> isCurrent) {}
+
+    private interface Reading<T> {
+        T read(StoreSnapshot store, TopicImage topic, int leaderEpoch);
+    }
+
+    ViewStores(Vertx vertx, Lookups.Dependencies deps, int lanes) {
+        this.vertx = (VertxInternal) vertx;
+        this.nodeId = deps.nodeId();
+        this.metadata = deps.metadata();
+        this.logs = deps.logs();
+        this.stores = deps.views().stores;
+        this.isCurrent = deps.views().isCurrent;
+        this.keyLanes = WorkerLanes.create(vertx, "tailrace-view-keys", lanes);
+        this.scanLanes = WorkerLanes.create(vertx, "tailrace-view-scans", lanes);
+    }
+
+    Future<LookupCall.FoundRows> findRows(LookupCall.FindRows call) {
+        return read(
+                call.query().kind() == RowQuery.Kind.KEYS ? keyLanes : scanLanes,
+                call.partition(),
+                call.minOffset(),
+                (store, topic, epoch) -> new LookupCall.FoundRows(
+                        store.offset(),
+                        epoch,
+                        new RowScan(
+                                        store,
+                                        ViewDefinition.of(topic.configs()).orElseThrow(),
+                                        call.query(),
+                                        RowScan.Limits.DEFAULT)
+                                .run()));
+    }
+
+    Future<LookupCall.Replaced> findReplaced(LookupCall.FindReplaced call) {
+        return read(keyLanes, call.partition(), call.minOffset(), (store, topic, epoch) -> {
+            SelectedRecords out = new SelectedRecords();
+            int count = ReplacedRows.copy(
+                    store,
+                    call.offsets().first(RowScan.Limits.DEFAULT.rows()),
+                    out,
+                    RowScan.Limits.DEFAULT.resultBytes());
+            return new LookupCall.Replaced(out.bytes(), count, isCurrent.test(topic.id()));
+        });
+    }
+
+    /** Fails with a retriable error unless this node proves that it leads, and its store reaches the offset. */
+    private <T> Future<T> read(
+            List<ContextInternal> lanes, PartitionKey partition, long minOffset, Reading<T> reading) {
+        ClusterImage image = metadata.image();
+        TopicImage topic = image.topic(partition.topicId()).orElse(null);
+        PartitionImage led =
+                partition.in(image).filter(it -> it.leader() == nodeId).orElse(null);
+        if (topic == null || led == null) {
+            return Future.failedFuture(Errors.NOT_LEADER_OR_FOLLOWER.exception());
+        }
+        ContextInternal lane = lanes.get(Math.floorMod(calls.incrementAndGet(), lanes.size()));
+        Promise<T> done = vertx.getOrCreateContext().promise();
+        lane.runOnContext(here -> prove(new LeaderClaim(partition, led.leaderEpoch()))
+                .compose(proof -> Future.fromCompletionStage(stores.whenApplied(partition, minOffset, WAIT_MS), lane))
+                .map(isApplied -> {
+                    try (StoreSnapshot store = stores.snapshot(partition)) {
+                        if (store.offset() < minOffset) {
+                            throw Errors.OFFSET_NOT_AVAILABLE.exception("the view's store is behind its log");
+                        }
+                        return reading.read(store, topic, led.leaderEpoch());
+                    } catch (SortedStoreException failure) {
+                        throw new KafkaStorageException(failure.getMessage(), failure);
+                    }
+                })
+                .onComplete(done));
+        return done.future();
+    }
+
+    private Future<Proof> prove(LeaderClaim claim) {
+        Promise<Proof> proven = Promise.promise();
+        new Gate(claim, metadata, (request, reply) -> logs.askOwn(claim.partition(), request)
+                        .otherwise(Optional.empty())
+                        .onSuccess(reply::accept))
+                .pass(proven::complete, () -> proven.fail(Errors.NOT_LEADER_OR_FOLLOWER.exception()));
+        return proven.future();
+    }
+}

@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.memory.MemoryAccount;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.batch.BatchScan;
+import io.tailrace.gateway.batch.Excerpt;
+import io.tailrace.gateway.log.KeyedExcerpt;
+import io.tailrace.gateway.log.KeyedResult;
+import io.tailrace.gateway.log.Later;
+import io.tailrace.gateway.log.LogReads;
+import io.tailrace.gateway.lookup.KeyHashes;
+import io.tailrace.gateway.lookup.LookupCall;
+import io.tailrace.gateway.lookup.PackedOffsets;
+import io.tailrace.gateway.lookup.RowQuery;
+import io.tailrace.gateway.lookup.ValueFilter;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.tail.TopicTap;
+import io.tailrace.gateway.wire.Range;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.OffsetOutOfRangeException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Feeds a {@link ViewTable} from the tail of the view's partition, and judges whether it is partial. It reads on its own while the tail does not
+ * continue at its position. Belongs to the thread of the {@link ViewTables}.
+ */
+final class ViewFeed implements ViewLookups.Leader {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ViewFeed.class);
+
+    /** The heap of the records that one look-up of replaced rows covers. */
+    private static final int STEP_BYTES = 1 << 20;
+
+    /** Far below a view's {@code min.compaction.lag.ms}, because a store that has applied a compacted range names wrong replaced rows. */
+    private static final long MAX_CATCH_UP_MS = 60_000;
+
+    /** A change of leader takes fewer. After these, a client without rows gets an error instead of silence. */
+    private static final int MAX_FAILED_CHECKS = 10;
+
+    private static final long NOT_CURRENT = Long.MAX_VALUE;
+
+    final ViewTable table;
+
+    private final Tables.Dependencies deps;
+    private final TopicImage topic;
+    private final PartitionKey partition;
+    private final Later later;
+    private final MemoryAccount unappliedReads;
+    private final Consumer<ViewFeed> onLost;
+    private final TopicTap tap;
+    private final Freshness freshness;
+
+    /** Null while the feed is outside the tail. */
+    private @Nullable TailInbox inbox;
+
+    /** Where the next read begins; null before the first check. */
+    private @Nullable Position position;
+
+    /** The offset from which on the view is known to be up to date with its source. */
+    private long currentFrom = NOT_CURRENT;
+
+    private long stepBytes;
+    private int failedChecks;
+    private boolean hasBegun;
+    private boolean wasPartial;
+    private boolean isBusy;
+    private boolean isFailing;
+    private boolean isClosed;
+
+    /** @param onLost is called if the table has missed records, or the log has lost some */
+    ViewFeed(
+            Tables.Dependencies deps,
+            TopicImage topic,
+            ViewTable.Shared shared,
+            MemoryAccount unappliedReads,
+            Consumer<ViewFeed> onLost) {
+        this.deps = deps;
+        this.topic = topic;
+        this.partition = PartitionKey.of(topic, 0);
+        this.later = shared.later();
+        this.unappliedReads = unappliedReads;
+        this.onLost = onLost;
+        this.freshness = new Freshness(later.nowMs());
+        this.tap = new TopicTap(deps.tails(), topic.id());
+        this.table = new ViewTable(topic.id(), shared, this, this::isPartial);
+        // Look-ups wait for the feed's position, which a read of some keys would report late.
+        tap.add(List.of());
+    }
+
+    @Override
+    public Future<LookupCall.FoundRows> find(long minOffset, RowQuery query) {
+        return inNewTask(deps.lookups().findRows(new LookupCall.FindRows(partition, minOffset, query)));
+    }
+
+    @Override
+    public Future<LookupCall.Selected> select(Position from, long until, KeyHashes keys, int maxBytes) {
+        return inNewTask(deps.lookups()
+                .select(new LookupCall.Select(
+                        partition, from, until, PackedOffsets.NONE, List.of(keys), ValueFilter.NONE, maxBytes, 0, 0)));
+    }
+
+    private Future<LookupCall.Replaced> findReplaced(long minOffset, PackedOffsets offsets) {
+        return inNewTask(deps.lookups().findReplaced(new LookupCall.FindReplaced(partition, minOffset, offsets)));
+    }
+
+    /** The table's callbacks are not reentrant. */
+    private <T> Future<T> inNewTask(Future<T> call) {
+        Promise<T> done = Promise.promise();
+        call.onComplete(result -> later.execute(() -> done.handle(result)));
+        return done.future();
+    }
+
+    /** Any thread may call this. */
+    long lagMs() {
+        return table.readers.isEmpty() ? 0 : Math.max(0, later.nowMs() - freshness.currentAsOfMs() - TableLane.TICK_MS);
+    }
+
+    private boolean isPartial() {
+        return table.lookups.position().offset() < currentFrom || lagMs() > LagWatch.MAX_LAG_MS;
+    }
+
+    void tick() {
+        long nowMs = later.nowMs();
+        freshness.tick(nowMs);
+        if (!isBusy && freshness.isBehind() && freshness.stalledMs(nowMs) > TableLane.TICK_MS / 2) {
+            leaveTail();
+            step();
+        }
+        if (freshness.beginCheck(nowMs)) {
+            // The state comes first, so that the log's end includes the records that have made the view current.
+            findReplaced(0, PackedOffsets.NONE)
+                    .compose(state -> inNewTask(LogReads.ranges(deps.logs(), topic, List.of(0)))
+                            .onSuccess(ranges -> onChecked(state.isCurrent(), ranges)))
+                    .onFailure(failure -> {
+                        LOG.debug("{}: could not get the state of the view", topic.name(), failure);
+                        onCheckFailed();
+                    });
+        }
+        table.tick();
+    }
+
+    private void onCheckFailed() {
+        freshness.onCheckFailed();
+        if (++failedChecks >= MAX_FAILED_CHECKS) {
+            table.readers.stream()
+                    .filter(ViewReader::awaitsFirstPage)
+                    .forEach(it -> it.fail(
+                            ErrorCode.UNAVAILABLE,
+                            "this node gets no rows from the leader of the view; retry later, or at another node"));
+        }
+    }
+
+    private void onChecked(boolean isCurrent, List<Range> ranges) {
+        if (ranges.isEmpty() || isClosed) {
+            onCheckFailed();
+            return;
+        }
+        failedChecks = 0;
+        Range log = ranges.getFirst();
+        if (!hasBegun) {
+            position = Position.at(Math.max(log.from(), log.until() - 1)); // The last batch has the leader epoch.
+        }
+        currentFrom = isCurrent ? Math.min(currentFrom, log.until()) : NOT_CURRENT;
+        if (!freshness.onChecked(log.until(), later.nowMs())) {
+            leaveTail();
+        }
+        onProgress();
+        step();
+    }
+
+    private void onProgress() {
+        freshness.moveTo(table.lookups.position().offset(), later.nowMs());
+        if (wasPartial != isPartial()) {
+            wasPartial = !wasPartial;
+            table.selections().forEach(ViewSelection::wake);
+        }
+    }
+
+    private void step() {
+        TailInbox reads = inbox;
+        if (isBusy || isClosed || position == null || (reads != null && reads.isEmpty() && !reads.isDetached())) {
+            return;
+        }
+        isBusy = true;
+        Future.succeededFuture(position)
+                .compose(at -> !table.unapplied().isEmpty()
+                        ? Future.<Void>succeededFuture()
+                        : reads == null ? read(at) : drain(reads))
+                .compose(read -> apply())
+                .onComplete(this::onStep);
+    }
+
+    private void onStep(AsyncResult<Void> step) {
+        if (isClosed) {
+            return;
+        }
+        Runnable next = () -> {
+            isBusy = false;
+            step();
+        };
+        if (step.succeeded()) {
+            table.lookups.onApplied(Objects.requireNonNull(position));
+            onProgress();
+            later.execute(next);
+        } else {
+            boolean isLost = step.cause() instanceof OffsetOutOfRangeException;
+            boolean isExpected = isLost
+                    || (step.cause() instanceof RetriableException
+                            && !(step.cause() instanceof CorruptRecordException));
+            LOG.atLevel(isExpected || isFailing ? Level.DEBUG : Level.WARN)
+                    .setCause(step.cause())
+                    .log("{}: a read for the tables of a view failed, and is retried", topic.name());
+            leaveTail();
+            later.after(
+                    TimeUnit.MILLISECONDS.toNanos(PartitionFollower.RETRY_MS),
+                    isLost ? () -> onLost.accept(this) : next);
+        }
+        isFailing = step.failed();
+    }
+
+    private Future<Void> drain(TailInbox reads) {
+        stepBytes = 0;
+        while (inbox != null && stepBytes < STEP_BYTES / 2) {
+            KeyedExcerpt read = reads.poll();
+            if (read == null) {
+                break;
+            }
+            Position at = Objects.requireNonNull(position);
+            Position end = read.excerpt().end();
+            boolean isOld = end.offset() <= at.offset() && end.leaderEpoch() <= at.leaderEpoch();
+            if (!isOld
+                    && !(read.keysVersion() == KeyedResult.ALL_KEYS
+                            && read.excerpt().holds(at)
+                            && take(read.excerpt(), at))) {
+                leaveTail();
+            }
+        }
+        if (reads.isDetached()) {
+            leaveTail();
+        }
+        return Future.succeededFuture();
+    }
+
+    private Future<Void> read(Position at) {
+        stepBytes = 0;
+        return inNewTask(LogReads.ask(deps.logs(), partition, at, new ReadGate(1), 0, PartitionFollower.CATCH_UP_BYTES))
+                .map(result -> onRead(result, at))
+                .onFailure(failure -> LogReads.reportDamage(deps.logs(), partition, at, failure))
+                .mapEmpty();
+    }
+
+    private Position onRead(Read.Result result, Position at) {
+        Excerpt read = new Excerpt(at, List.of(), LogReads.copyAndRelease(result.records()));
+        (result.diverging() == null && !isClosed ? result.error() : Errors.OFFSET_OUT_OF_RANGE).maybeThrow();
+        freshness.onRead(true, later.nowMs());
+        long end = result.end().offset();
+        boolean isRestCompacted = read.sizeBytes() == 0 && at.offset() < end;
+        if (!hasBegun) {
+            hasBegun = true;
+            position = isRestCompacted ? Position.at(end) : read.end();
+        } else if (isRestCompacted) {
+            throw missedRecords();
+        } else {
+            take(read, at);
+        }
+        Position next = Objects.requireNonNull(position);
+        if (next.offset() >= end) {
+            inbox = new TailInbox(unappliedReads, () -> later.execute(this::step));
+            if (tap.attach(partition, inbox, next).offset() > next.offset()) {
+                leaveTail();
+            }
+        }
+        return next;
+    }
+
+    /** Returns false if the step had no room for all records. */
+    private boolean take(Excerpt read, Position at) {
+        if (!read.isGapless()) {
+            throw missedRecords();
+        }
+        BatchScan scan = new BatchScan(at);
+        try {
+            return scan.run(read.aborted(), read.batches(), record -> {
+                boolean hasRoom = stepBytes < STEP_BYTES;
+                stepBytes += hasRoom && record.hasKey() ? table.read(record) : 0;
+                return hasRoom;
+            });
+        } finally {
+            position = scan.position();
+            table.lookups.onRead(position.offset());
+        }
+    }
+
+    private Future<Void> apply() {
+        PackedOffsets offsets = table.unapplied();
+        return offsets.isEmpty()
+                ? Future.succeededFuture()
+                : findReplaced(table.lookups.readOffset(), offsets)
+                        .compose(replaced -> !isClosed && lagMs() < MAX_CATCH_UP_MS && table.apply(replaced)
+                                ? apply()
+                                : Future.failedFuture(missedRecords()));
+    }
+
+    private static OffsetOutOfRangeException missedRecords() {
+        return new OffsetOutOfRangeException("the changes since the table's position are no longer known");
+    }
+
+    private void leaveTail() {
+        TailInbox left = inbox;
+        inbox = null;
+        if (left != null) {
+            tap.detach(partition, left);
+            left.clear();
+        }
+    }
+
+    /** Call it once. It returns the former readers. */
+    List<ViewReader> close() {
+        isClosed = true;
+        leaveTail();
+        tap.remove(List.of());
+        tap.close();
+        return table.close();
+    }
+}

@@ -1,0 +1,340 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import io.tailrace.gateway.batch.SelectedRecords;
+import io.tailrace.gateway.log.Later;
+import io.tailrace.gateway.lookup.KeyHashes;
+import io.tailrace.gateway.lookup.LookupCall;
+import io.tailrace.gateway.lookup.RowQuery;
+import io.tailrace.gateway.session.Position;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Runs the look-ups of one {@link ViewTable}, and hands over each result as if it held at the table's position.
+ *
+ * <p>A store is ahead of the table when it answers. So a result waits until the table has reached its offset. If the table has
+ * passed that offset meanwhile, the later changes are applied to the result. A failed look-up is repeated.
+ */
+final class ViewLookups {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ViewLookups.class);
+
+    /** A look-up is repeated if more changes than this have overtaken its response. */
+    private static final int MAX_CHANGE_BYTES = 256 << 10;
+
+    /** The leader of the view's partition. Futures complete on the table's thread. */
+    interface Leader {
+        Future<LookupCall.FoundRows> find(long minOffset, RowQuery query);
+
+        /** Returns the records of a range without their values. Records of other keys can be among them. */
+        Future<LookupCall.Selected> select(Position from, long until, KeyHashes keys, int maxBytes);
+    }
+
+    /**
+     * A {@link RowQuery.Result} at the table's position. It is valid only until the table applies the next change.
+     *
+     * @param rows in the order of their keys
+     */
+    record Found(
+            NavigableMap<byte[], Version> rows,
+            long count,
+            Optional<ByteBuffer> bound,
+            Optional<RowQuery.After> next) {}
+
+    private record Change(Version after, boolean matched, boolean matches) {}
+
+    /** Look-ups of one kind, so that neither counts nor scans delay the rows of open tables. */
+    private static final class Line {
+        final Set<Lookup> waiting = new LinkedHashSet<>();
+        int free;
+
+        Line(int maxRunning) {
+            this.free = maxRunning;
+        }
+    }
+
+    /** The look-ups of one selection. */
+    final class Client {
+
+        private final List<Lookup> open = new ArrayList<>(0);
+
+        /** @param query is called when the look-up begins, so that a waiting one takes little memory */
+        void find(RowQuery.Kind kind, Supplier<RowQuery> query, Consumer<Found> receiver) {
+            Line line =
+                    switch (kind) {
+                        case KEYS -> keys;
+                        case ALL, FIRST -> scans;
+                        case COUNT -> counts;
+                    };
+            enqueue(new Search(this, line, query, receiver));
+        }
+
+        /**
+         * Runs a task of several steps when the few before it have ended.
+         *
+         * @param task must run its argument when it ends
+         */
+        void replay(Consumer<Runnable> task) {
+            enqueue(new Lookup(this, replays) {
+                @Override
+                void begin() {
+                    task.accept(this::end);
+                }
+            });
+        }
+
+        private void enqueue(Lookup lookup) {
+            open.add(lookup);
+            lookup.line.waiting.add(lookup);
+            beginNext(lookup.line);
+        }
+
+        /** Reports a change of a row that matched the selection's filter, or does so now. */
+        void onChange(Version after, boolean matched, boolean matches) {
+            if (!open.isEmpty()) {
+                for (Search search : running) {
+                    if (equals(search.client)) {
+                        search.remember(new Change(after, matched, matches));
+                    }
+                }
+            }
+        }
+
+        /** No receiver is called after this. */
+        void close() {
+            List.copyOf(open).reversed().forEach(Lookup::end);
+        }
+    }
+
+    private abstract class Lookup {
+        final Client client;
+        final Line line;
+
+        Lookup(Client client, Line line) {
+            this.client = client;
+            this.line = line;
+        }
+
+        abstract void begin();
+
+        void end() {
+            if (client.open.remove(this) && !line.waiting.remove(this)) {
+                free();
+            }
+        }
+
+        void free() {
+            line.free++;
+            later.execute(() -> beginNext(line));
+        }
+    }
+
+    private final class Search extends Lookup {
+        private final Supplier<RowQuery> source;
+        private final Consumer<Found> receiver;
+        private final Deque<Change> changes = new ArrayDeque<>(0);
+        private long changeBytes;
+        private long lastForgotten = -1;
+        private boolean isInFlight;
+        private @Nullable RowQuery query;
+        private LookupCall.@Nullable FoundRows response;
+
+        Search(Client client, Line line, Supplier<RowQuery> source, Consumer<Found> receiver) {
+            super(client, line);
+            this.source = source;
+            this.receiver = receiver;
+        }
+
+        @Override
+        void begin() {
+            running.add(this);
+            query = source.get();
+            isInFlight = true;
+            leader.find(readOffset, query).onComplete(this::onResponse);
+        }
+
+        private void onResponse(AsyncResult<LookupCall.FoundRows> result) {
+            isInFlight = false;
+            if (!running.contains(this)) {
+                free();
+            } else if (result.failed()) {
+                boolean isExpected = result.cause() instanceof RetriableException || hasWarned;
+                LOG.atLevel(isExpected ? Level.DEBUG : Level.WARN)
+                        .setCause(result.cause())
+                        .log("a look-up in a view failed, and is retried");
+                hasWarned |= !isExpected;
+                retry();
+            } else {
+                response = result.result();
+                memory.rowBytes += response.result().records().remaining();
+                deliver();
+            }
+        }
+
+        private void retry() {
+            dropResponse();
+            later.after(TimeUnit.MILLISECONDS.toNanos(PartitionFollower.RETRY_MS), () -> {
+                if (running.contains(this)) {
+                    begin();
+                }
+            });
+        }
+
+        void remember(Change change) {
+            changes.add(change);
+            charge(change.after.heapBytes());
+            while (changeBytes > MAX_CHANGE_BYTES) {
+                Version oldest = changes.remove().after;
+                lastForgotten = oldest.offset;
+                charge(-oldest.heapBytes());
+            }
+        }
+
+        private void charge(long bytes) {
+            changeBytes += bytes;
+            memory.rowBytes += bytes;
+        }
+
+        void deliver() {
+            LookupCall.FoundRows found = response;
+            if (found == null) {
+                return;
+            }
+            // A later leader may lack records that the responding one had applied.
+            if (found.leaderEpoch() < position.leaderEpoch() || found.offset() <= lastForgotten) {
+                retry();
+            } else if (found.offset() <= position.offset()) {
+                Found current = update(Objects.requireNonNull(query), found);
+                end();
+                receiver.accept(current);
+            }
+        }
+
+        private Found update(RowQuery asked, LookupCall.FoundRows found) {
+            RowQuery.Result result = found.result();
+            NavigableMap<byte[], Version> rows = new TreeMap<>(Arrays::compareUnsigned);
+            SelectedRecords.forEach(result.records(), (record, isOmitted) -> {
+                Version row = RowCache.copy(record);
+                rows.put(row.key, row);
+            });
+            long count = result.count();
+            for (Change change : changes) {
+                if (change.after.offset < found.offset() || !isExamined(change.after.key, asked, result)) {
+                    continue;
+                }
+                if (asked.kind() == RowQuery.Kind.COUNT) {
+                    count += (change.matches ? 1 : 0) - (change.matched ? 1 : 0);
+                } else if (change.matches) {
+                    rows.put(change.after.key, change.after);
+                } else {
+                    rows.remove(change.after.key);
+                }
+            }
+            return new Found(rows, count, result.bound(), result.next());
+        }
+
+        private void dropResponse() {
+            memory.rowBytes -=
+                    response == null ? 0 : response.result().records().remaining();
+            response = null;
+        }
+
+        @Override
+        void end() {
+            running.remove(this);
+            dropResponse();
+            charge(-changeBytes);
+            super.end();
+        }
+
+        /** Clients that open and close tables must not get more look-ups at a time than others. */
+        @Override
+        void free() {
+            if (!isInFlight) {
+                super.free();
+            }
+        }
+    }
+
+    final Leader leader;
+
+    private final Later later;
+    private final TableMemory memory;
+    private final Line keys = new Line(16);
+    private final Line scans = new Line(4);
+    private final Line counts = new Line(1);
+    private final Line replays = new Line(2);
+    private final Set<Search> running = new LinkedHashSet<>();
+
+    private boolean hasWarned;
+    private Position position = Position.at(-1);
+
+    /** The table has already skipped the records before this offset that no selection wanted. */
+    private long readOffset = -1;
+
+    ViewLookups(Leader leader, Later later, TableMemory memory) {
+        this.leader = leader;
+        this.later = later;
+        this.memory = memory;
+    }
+
+    /** Further matching rows do no harm to a window, or to a reader that names its keys. */
+    private static boolean isExamined(byte[] key, RowQuery query, RowQuery.Result result) {
+        Predicate<RowQuery.After> isBeforeKey = it -> Arrays.compareUnsigned(Utils.toArray(it.key()), key) < 0;
+        return query.kind() == RowQuery.Kind.FIRST
+                || (query.after().stream().allMatch(isBeforeKey)
+                        && result.next().stream().noneMatch(isBeforeKey));
+    }
+
+    private void beginNext(Line line) {
+        while (position.offset() >= 0 && line.free > 0 && !line.waiting.isEmpty()) {
+            Lookup next = line.waiting.iterator().next();
+            line.waiting.remove(next);
+            line.free--;
+            next.begin();
+        }
+    }
+
+    Position position() {
+        return position;
+    }
+
+    long readOffset() {
+        return readOffset;
+    }
+
+    void onRead(long endOffset) {
+        readOffset = endOffset;
+    }
+
+    /** Reports that the table has applied all records before this position. No look-up begins before the first call. */
+    void onApplied(Position next) {
+        position = next;
+        readOffset = next.offset();
+        List.copyOf(running).forEach(Search::deliver);
+        List.of(keys, scans, counts, replays).forEach(this::beginNext);
+    }
+}

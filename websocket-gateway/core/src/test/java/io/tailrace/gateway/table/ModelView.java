@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.cluster.bus.LogEnd;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.store.MapStore;
+import io.tailrace.cluster.store.StoreBatch;
+import io.tailrace.gateway.batch.SelectedRecords;
+import io.tailrace.gateway.log.Later;
+import io.tailrace.gateway.log.LogHistory;
+import io.tailrace.gateway.lookup.KeyHashes;
+import io.tailrace.gateway.lookup.LookupCall;
+import io.tailrace.gateway.lookup.RowQuery;
+import io.tailrace.gateway.lookup.RowScan;
+import io.tailrace.gateway.rows.ReplacedRows;
+import io.tailrace.gateway.rows.ViewRows;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.protocol.view.ViewDefinition;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/**
+ * A view's log, its leader's store and one gateway's {@link ViewTable}. A seed decides when each of them moves, and when requests and
+ * responses arrive or get lost.
+ */
+final class ModelView implements Later, ViewLookups.Leader {
+
+    final List<Record> log = new ArrayList<>();
+    final MapStore store = new MapStore();
+    final TableMemory memory;
+    final Random random;
+
+    ViewTable table;
+    RowScan.Limits limits = RowScan.Limits.DEFAULT;
+    boolean losesRequests;
+    long compactedBelow;
+    int lookups;
+
+    private final Map<String, String> configs =
+            new HashMap<>(Map.of(ViewDefinition.SOURCE, "s", ViewDefinition.COLUMNS, "n,s"));
+    private final Deque<Runnable> tasks = new ArrayDeque<>();
+    private final List<Runnable> network = new ArrayList<>();
+    private int stored;
+    private int read;
+    private boolean isFeeding;
+    private long nowMs;
+
+    ModelView(long seed, boolean hasTenants, long maxBytes) {
+        this.random = new Random(seed);
+        this.memory = new TableMemory(maxBytes, 1);
+        if (hasTenants) {
+            configs.put(ViewDefinition.BY, "tenant");
+        }
+        openTable();
+    }
+
+    private void openTable() {
+        table = new ViewTable(
+                Uuid.ONE_UUID,
+                new ViewTable.Shared(this, memory, new PageCache(memory.maxPageBytes), () -> {}),
+                this,
+                () -> false);
+        read = log.size();
+        table.lookups.onApplied(new Position(read, 0));
+    }
+
+    void append(String key, String json) {
+        SimpleRecord record =
+                new SimpleRecord(log.size(), key.getBytes(UTF_8), json == null ? null : json.getBytes(UTF_8));
+        log.add(MemoryRecords.withRecords(log.size(), Compression.NONE, record)
+                .records()
+                .iterator()
+                .next());
+    }
+
+    private TopicImage topic() {
+        return new TopicImage("v", Uuid.ONE_UUID, List.of(), Map.copyOf(configs));
+    }
+
+    void index(String columns) {
+        configs.put(ViewDefinition.INDEXES, columns);
+    }
+
+    boolean maintain() {
+        StoreBatch batch = new StoreBatch(store.snapshot());
+        boolean hasMore = ViewRows.maintain(topic(), stored, batch);
+        store.write(batch);
+        return hasMore;
+    }
+
+    void storeUpTo(long offset) {
+        if (offset > stored) {
+            StoreBatch batch = new StoreBatch(store.snapshot());
+            ViewRows.apply(topic(), log.subList(stored, (int) offset), batch);
+            store.write(batch);
+            stored = (int) offset;
+        }
+    }
+
+    void tick() {
+        nowMs += 1_000;
+        table.tick();
+    }
+
+    /** Takes one step, and returns false if none is left. */
+    boolean step() {
+        boolean canFeed = !isFeeding && read < log.size();
+        int choice = random.nextInt(8);
+        if (choice == 0 && canFeed) {
+            feed();
+        } else if (choice < 4 && !network.isEmpty()) {
+            network.remove(random.nextInt(network.size())).run();
+        } else if (!tasks.isEmpty()) {
+            tasks.remove().run();
+        } else {
+            return canFeed || !network.isEmpty();
+        }
+        return true;
+    }
+
+    void settle() {
+        for (int steps = 0; step(); steps++) {
+            if (steps > 1_000_000) {
+                throw new AssertionError("the table never comes to rest");
+            }
+        }
+    }
+
+    private void feed() {
+        isFeeding = true;
+        for (int end = random.nextInt(read, log.size()) + 1; read < end; read++) {
+            table.read(log.get(read));
+        }
+        table.lookups.onRead(read);
+        applyNext();
+    }
+
+    private void applyNext() {
+        long[] offsets = table.unapplied().first(limits.rows());
+        if (offsets.length == 0) {
+            isFeeding = false;
+            table.lookups.onApplied(new Position(read, 0));
+            return;
+        }
+        atLeader(read, () -> {
+                    SelectedRecords out = new SelectedRecords();
+                    int count = ReplacedRows.copy(store.snapshot(), offsets, out, limits.resultBytes());
+                    return new LookupCall.Replaced(out.bytes(), count, true);
+                })
+                .onComplete(result -> {
+                    if (result.succeeded() && !table.apply(result.result())) {
+                        List<ViewReader> readers = table.close();
+                        openTable();
+                        readers.forEach(it -> it.join(table));
+                    }
+                    applyNext();
+                });
+    }
+
+    private <T> Future<T> atLeader(long minOffset, Supplier<T> work) {
+        Promise<T> done = Promise.promise();
+        network.add(() -> {
+            storeUpTo(random.nextLong(minOffset, log.size() + 1L));
+            T result = work.get();
+            network.add(
+                    losesRequests && random.nextInt(20) == 0
+                            ? () -> done.fail(Errors.NOT_LEADER_OR_FOLLOWER.exception())
+                            : () -> done.complete(result));
+        });
+        return done.future();
+    }
+
+    @Override
+    public Future<LookupCall.FoundRows> find(long minOffset, RowQuery query) {
+        lookups++;
+        return atLeader(
+                minOffset,
+                () -> new LookupCall.FoundRows(
+                        stored,
+                        0,
+                        new RowScan(store.snapshot(), ViewDefinition.of(configs).orElseThrow(), query, limits).run()));
+    }
+
+    /** It returns the keys of all tenants, as if their hashes were equal. */
+    @Override
+    public Future<LookupCall.Selected> select(Position from, long until, KeyHashes keys, int maxBytes) {
+        return atLeader(0, () -> {
+            SelectedRecords out = new SelectedRecords();
+            long end = Math.min(until, from.offset() + limits.rows());
+            log.subList((int) from.offset(), (int) end).stream()
+                    .filter(it -> it.hasValue() || it.offset() >= compactedBelow)
+                    .forEach(it -> out.add(it, false));
+            return new LookupCall.Selected(
+                    out.bytes(),
+                    new Position(end, 0),
+                    0,
+                    new LogEnd.Exact(log.size()),
+                    LogHistory.EMPTY.incompleteBelow(compactedBelow),
+                    null);
+        });
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        tasks.add(task);
+    }
+
+    @Override
+    public void after(long delayNs, Runnable task) {
+        network.add(task);
+    }
+
+    @Override
+    public long nowMs() {
+        return nowMs;
+    }
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.table;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cluster.metadata.Lease;
+import io.tailrace.gateway.filter.View;
+import io.tailrace.gateway.log.WorkerLanes;
+import io.tailrace.gateway.lookup.OnePartition;
+import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Partitions;
+import io.tailrace.gateway.session.TableQuery;
+import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.log.LogConfig;
+import io.tailrace.protocol.view.ViewDefinition;
+import io.tailrace.support.Eventually;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tables of a view at node 2, whose store and log are at node 1. */
+@Tag("slow")
+final class ViewTablesTest {
+
+    private final Vertx vertx = Vertx.vertx();
+    private OnePartition view;
+    private Tables tables;
+
+    @BeforeEach
+    void start(@TempDir Path dir) {
+        view = new OnePartition(vertx, dir, 32 << 20);
+        view.configs = Map.of(ViewDefinition.SOURCE, "s", ViewDefinition.COLUMNS, "n");
+        view.append("a", "{\"n\":1}");
+        view.assign(1, 3);
+        view.node(1);
+        OnePartition.Node node = view.node(2);
+        tables = new Tables(
+                vertx,
+                new Tables.Dependencies(node, node.tails, node.lookups, view, any -> LogConfig.DEFAULT),
+                1,
+                64 << 10);
+    }
+
+    @AfterEach
+    void stop() {
+        tables.close();
+        vertx.close().await();
+    }
+
+    @Test
+    void aTableStartsAgainAfterATruncationAndAfterRecordsThatItHasMissed() {
+        Page page = new Page(TableQuery.ALL);
+        page.await("live [a]");
+        view.append("b", "{}");
+        page.await("live [a, b]");
+
+        synchronized (view) { // The second offset stands for an expired tombstone of the first.
+            view.append("a", "{}");
+            view.append("c", "{}");
+            view.compact(0);
+            view.compact(2);
+        }
+        page.await("live [b, c]");
+
+        view.replaceWith("d");
+        page.await("live [d]");
+    }
+
+    @Test
+    void aTableIsPartialWhileItsViewIsNotCurrentOrItsLeaderHasNoProof() {
+        view.isViewCurrent = false;
+        Page page = new Page(TableQuery.ALL);
+        page.await("partial [a]");
+        view.isViewCurrent = true;
+        page.await("live [a]");
+
+        view.lease = Lease.LOST;
+        view.append("b", "{}");
+        page.await("partial [a]");
+        new Page(TableQuery.ALL).await("unavailable");
+        view.lease = Lease.HELD;
+        page.await("live [a, b]");
+    }
+
+    @Test
+    void aTableIsPartialWhileItsThreadHangs() {
+        Page page = new Page(TableQuery.ALL);
+        page.await("live [a]");
+        CompletableFuture<Void> release = new CompletableFuture<>();
+        try {
+            WorkerLanes.create(vertx, "tailrace-view-tables", 1).getFirst().runOnContext(here -> release.join());
+            page.await("partial [a]");
+        } finally {
+            release.complete(null);
+        }
+        page.await("live [a]");
+    }
+
+    @Test
+    void onlyTheLargestWindowEndsWhenMemoryRunsOut() {
+        Page small = new Page(new TableQuery(List.of(), 1, false, false));
+        Page large = new Page(new TableQuery(List.of(), 100, false, false));
+        small.await("live [a]");
+        large.await("live [a]");
+
+        IntStream.range(0, 60).forEach(id -> view.append("k".repeat(1_000) + id, "{}"));
+        view.append("A", "{}");
+
+        large.await("too-large");
+        small.await("live [A]");
+    }
+
+    private final class Page implements PageReader.Listener {
+        private static final Credit.Grant CREDIT = new Credit.Grant(1024, 1 << 16);
+
+        private final Set<Object> keys = new TreeSet<>();
+        private final PageReader reader;
+        private volatile String shown = "";
+
+        Page(TableQuery query) {
+            reader =
+                    tables.open(OnePartition.KEY.topicId(), Partitions.ALL, View.all(Encoding.JSON_FRAME), query, this);
+            reader.request(new PageReader.Bookmark(""), CREDIT);
+        }
+
+        @Override
+        public synchronized void onPage(TablePage page) {
+            JsonObject frame = new JsonObject("{" + page.body());
+            if (frame.containsKey("reset")) {
+                keys.clear();
+            }
+            frame.getJsonArray("removed").forEach(keys::remove);
+            frame.getJsonArray("rows").forEach(row -> keys.add(((JsonObject) row).getString("key")));
+            shown = frame.getString("state") + " " + keys;
+            reader.request(new PageReader.Bookmark(page), CREDIT);
+        }
+
+        @Override
+        public void onError(ErrorCode code, String text) {
+            shown = code.text();
+        }
+
+        void await(String expected) {
+            Eventually.eventually(() -> assertThat(shown).isEqualTo(expected));
+        }
+    }
+}
