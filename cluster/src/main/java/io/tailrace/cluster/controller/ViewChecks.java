@@ -8,6 +8,7 @@ import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.view.ViewDefinition;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.config.TopicConfig;
@@ -86,6 +87,12 @@ final class ViewChecks {
         if (source.equals(topic) || ViewDefinition.isView(image.configs(ConfigTarget.topic(source)))) {
             return Optional.of(ViewDefinition.SOURCE + " must not name a view.");
         }
+        if (image.topics().values().stream().anyMatch(it -> it.configs()
+                .getOrDefault(ViewDefinition.SOURCE, "")
+                .trim()
+                .equals(topic))) {
+            return Optional.of(topic + " is the source of a view, so it cannot be one itself.");
+        }
         return TopicNames.defect(source).map(defect -> ViewDefinition.SOURCE + " is invalid: " + defect);
     }
 
@@ -96,10 +103,11 @@ final class ViewChecks {
             return Optional.of(
                     "A view needs cleanup.policy=compact, because it keeps each row until its source deletes it.");
         }
-        if (Integer.parseInt(configs.getOrDefault(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, "0")
-                        .trim())
-                < MIN_BATCH_BYTES) {
-            return Optional.of("A view needs a max.message.bytes of at least " + MIN_BATCH_BYTES + ".");
+        for (String key : List.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, TopicConfig.SEGMENT_BYTES_CONFIG)) {
+            String bytes = configs.get(key);
+            if (bytes != null && Long.parseLong(bytes.trim()) < MIN_BATCH_BYTES) {
+                return Optional.of("A view needs a " + key + " of at least " + MIN_BATCH_BYTES + ".");
+            }
         }
         if (configs.containsKey(NumberFormat.OF_KEYS.name()) || configs.containsKey(NumberFormat.OF_VALUES.name())) {
             return Optional.of("The records of a view are text and JSON. Set a number format on its source.");

@@ -52,10 +52,6 @@ public record NodeParts(NodeCore core, Vertx vertx, int nodeId) {
         return node.broker().core.metadata().image();
     }
 
-    public NodeViews views() {
-        return core.views;
-    }
-
     public NodeStores stores() {
         return core.stores;
     }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.NodeParts;
 import io.tailrace.broker.StockClients;
+import io.tailrace.broker.backups.Backups;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.view.ViewDefinition;
 import io.tailrace.protocol.view.ViewKeys;
@@ -148,10 +149,7 @@ class DerivingIT {
         node.restart();
         node.produce(1, id -> row("restarted", 0, id, "b"));
 
-        eventually(() -> assertThat(node.readAll("restarted", 1))
-                .extracting(ConsumerRecord::key)
-                .filteredOn(key -> !key.startsWith(ViewKeys.RESERVED))
-                .containsExactly("a/0", "a/1", "a/2", "a/0", "b/0"));
+        awaitKeys(node, "restarted", "a/0", "a/1", "a/2", "a/0", "b/0");
     }
 
     @Test
@@ -172,6 +170,8 @@ class DerivingIT {
         assertThatThrownBy(() -> set("fixed", ViewDefinition.SKIP, "7")).hasMessageContaining("PARTITION:OFFSET");
         assertThatThrownBy(() -> set("fixed", "cleanup.policy", "compact,delete"))
                 .hasMessageContaining("cleanup.policy=compact");
+        assertThatThrownBy(() -> set("fixed", "segment.bytes", "1048576")).hasMessageContaining("at least");
+        assertThatThrownBy(() -> create("fixed.source")).hasMessageContaining("is the source of a view");
         assertThatThrownBy(() -> set("plain", ViewDefinition.BY, "tenant")).hasMessageContaining("only to a view");
         assertThatThrownBy(() -> admin.createPartitions(Map.of("fixed", NewPartitions.increaseTo(2)))
                         .all()
@@ -180,6 +180,91 @@ class DerivingIT {
         assertThatThrownBy(() -> StockClients.createTopics(
                         admin, new NewTopic("wide", 2, (short) 1).configs(definition("wide"))))
                 .hasMessageContaining("one partition");
+    }
+
+    @Test
+    void aRegistrysRecordsKeepTheirRowWhenTheSchemaOfTheirKeysChanges() throws Exception {
+        String id = "{'name':'id','type':'long'}";
+        byte oldKey = register("avro.source-key", id.replace("long", "int"));
+        byte newKey = register("avro.source-key", id);
+        byte value = register("avro.source-value", "{'name':'tenant','type':['null','string']}");
+        node.topic("avro.source", 1);
+        try (var producer = node.producer()) {
+            producer.send(new ProducerRecord<>(
+                            "avro.source", new byte[] {0, 0, 0, 0, oldKey, 10}, new byte[] {0, 0, 0, 0, value, 2, 2, 'a'
+                            }))
+                    .get();
+            producer.send(new ProducerRecord<>(
+                            "avro.source", new byte[] {0, 0, 0, 0, newKey, 10}, new byte[] {0, 0, 0, 0, value, 2, 2, 'b'
+                            }))
+                    .get();
+            producer.send(new ProducerRecord<>(
+                            "avro.source", new byte[] {0, 0, 0, 0, newKey, 12}, new byte[] {0, 0, 0, 0, value, 9}))
+                    .get();
+        }
+        create("avro");
+
+        assertThat(awaitState("avro", State.CURRENT).lastUnreadable()).contains("offset 2", "does not match schema");
+        assertThat(rows(node, "avro")).isEqualTo(Map.of("b/5", "{\"id\":5}"));
+    }
+
+    private static byte register(String subject, String field) {
+        String schema = ("{'type':'record','name':'R','fields':[" + field + "]}").replace('\'', '"');
+        var response = Eventually.await()
+                .until(
+                        () -> Http.post(
+                                node.web() + "subjects/" + subject + "/versions",
+                                JsonObject.of("schema", schema).encode()),
+                        it -> it.statusCode() < 500);
+        return new JsonObject(response.body()).getInteger("id").byteValue();
+    }
+
+    @Test
+    void viewsContinueAfterTheSwitchOfAMirrorAndAfterARestore(@TempDir Path other) throws Exception {
+        node.topic("moved.source", 1);
+        node.produce(2, id -> row("moved", 0, id, "a"));
+        create("moved");
+        awaitState("moved", State.CURRENT);
+        Backups backups = new Backups(other.resolve("backup"));
+        try (BrokerFixture copy =
+                        BrokerFixture.start(other.resolve("data"), backups.settings("backup.interval.ms", "500"));
+                Admin its = copy.admin()) {
+            assertThat(Backups.command(
+                            copy, "mirror", node.address(), "--topics", "moved.*", "--skip", "groups,rules,quotas"))
+                    .endsWith("exit 0");
+            StockClients.createTopics(its, new NewTopic("beside", 1, (short) 1).configs(definition("moved")));
+            eventually(() -> assertThat(await(NodeParts.views(copy).status(image(copy, "moved")))
+                            .state())
+                    .isEqualTo(State.IMPORTING));
+            node.produce(1, id -> row("moved", 0, id, "b"));
+            awaitKeys(copy, "beside", "a/0", "a/1", "a/0", "b/0");
+            awaitKeys(copy, "moved", "a/0", "a/1", "a/0", "b/0");
+
+            for (String topic : List.of("moved.source", "moved")) {
+                eventually(() -> assertThat(Backups.command(copy, "mirror", "switch", topic, "--quiet-ms", "1"))
+                        .endsWith("exit 0"));
+            }
+            assertThat(Backups.command(copy, "mirror", "stop")).endsWith("exit 0");
+            copy.produce(1, id -> row("moved", 0, 2, "c"));
+            awaitKeys(copy, "beside", "a/0", "a/1", "a/0", "b/0", "c/2");
+            awaitKeys(copy, "moved", "a/0", "a/1", "a/0", "b/0", "c/2");
+
+            backups.awaitPoint();
+            its.deleteTopics(List.of("moved", "moved.source")).all().get();
+            for (String topic : List.of("moved", "moved.source")) {
+                assertThat(Backups.command(copy, "restore", "topic", topic)).contains("Restored");
+            }
+            copy.produce(1, id -> row("moved", 0, 1, "d"));
+            awaitKeys(copy, "moved", "a/0", "a/1", "a/0", "b/0", "c/2", "a/1", "d/1");
+        }
+    }
+
+    /** Waits until the log has exactly these rows and tombstones, so a repeated change fails. */
+    private static void awaitKeys(BrokerFixture at, String view, String... keys) {
+        eventually(() -> assertThat(at.readAll(view, 1, "fetch.max.wait.ms", "10"))
+                .extracting(ConsumerRecord::key)
+                .filteredOn(key -> !key.startsWith(ViewKeys.RESERVED))
+                .containsExactly(keys));
     }
 
     private static Map<String, String> definition(String view) {

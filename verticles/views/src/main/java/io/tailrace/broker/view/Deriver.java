@@ -25,6 +25,7 @@ final class Deriver {
     static final long NOTE_RETENTION_MS = 3_600_000;
 
     private static final long EXPIRY_CHECK_MS = 60_000;
+    private static final long EXPIRY_STEP_MS = 100;
     private static final int MAX_BACKLOG_READS = 4;
     private static final long MIN_QUEUE_BYTES = 16 << 10;
     private static final long MAX_QUEUE_BYTES = 1 << 20;
@@ -72,7 +73,7 @@ final class Deriver {
         }
         source = null;
         boolean isNew = sourceId.equals(Uuid.ZERO_UUID);
-        boolean isCopy = !saved.viewId().equals(viewId) && sourceId.equals(saved.sourceId());
+        boolean isCopy = !saved.viewId().equals(viewId);
         if (current == null) {
             sourceHalt = isNew || isCopy ? null : Halt.deletedSource(view.source());
         } else if (current.partitions < partitions.size() || !(isNew || isCopy || current.id.equals(sourceId))) {
@@ -237,7 +238,7 @@ final class Deriver {
         if (nowMs >= expiryDueMs) {
             byte[] next = batch.expire(completeMs - NOTE_RETENTION_MS, expiryFrom);
             expiryFrom = next == null ? ViewStore.AGES : next;
-            expiryDueMs = nowMs + (next == null ? EXPIRY_CHECK_MS : ViewHost.TICK_MS);
+            expiryDueMs = nowMs + (next == null ? EXPIRY_CHECK_MS : EXPIRY_STEP_MS);
         }
         firstPartition = (firstPartition + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {

@@ -188,15 +188,12 @@ public final class NodeViews implements ViewService {
         return new Sampler(reader, definition, source).run().andThen(done -> previews.release());
     }
 
-    /** The texts have no changing numbers, because each new text is an event. */
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
         for (ViewHost host : hosts.values()) {
             ViewStatus status = statusOf(host);
             String view = "the view " + status.name();
-            boolean isLate = SteadyClock.nowMs()
-                            - Math.max(host.startedMs, host.progress().currentMs())
-                    > REPORTED_LAG_MS;
+            boolean isLate = SteadyClock.nowMs() - host.behindSinceMs() > REPORTED_LAG_MS;
             if (status.state() == ViewStatus.State.HALTED) {
                 problems.add(ProblemCode.VIEW_HALTED.at(deps.nodeId, view + " has halted, because " + status.cause()));
             } else if (isLate

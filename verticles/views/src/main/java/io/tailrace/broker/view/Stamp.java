@@ -30,6 +30,10 @@ record Stamp(int partition, long timestampMs, long micros, long lsn, long commit
         return lsn != 0 && lsn < applied.lsn && commitMs <= applied.commitMs;
     }
 
+    boolean isFromDebezium() {
+        return micros != 0 || lsn != 0;
+    }
+
     byte[] encode() {
         ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
         for (long field : new long[] {partition, timestampMs, micros, lsn, commitMs}) {

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** Turns changes into the records of one batch. It reads a store that has applied all earlier batches. */
@@ -93,15 +94,56 @@ final class ViewBatch {
             return;
         }
         Latest latest = latest(id);
-        if ((latest != null && latest.stamp().hides(change.stamp()))
-                || (truncation != null && truncation.hides(change.stamp()))) {
+        if (truncation != null && truncation.hides(change.stamp())) {
             return;
+        }
+        if (latest != null && latest.stamp().hides(change.stamp())) {
+            applyHidden(id, change);
+            return;
+        }
+        if (latest != null && latest.stamp().partition() != change.stamp().partition()) {
+            keepHidden(id, latest.stamp(), row(latest));
         }
         switch (change.action()) {
             case Change.Put it -> put(id, change, it, latest);
             case Change.Delete it -> delete(id, change, it.isMove(), latest);
             case Change.Unreadable it -> reject(id, change, it.defect(), latest);
             case Change.Truncate it -> throw new IllegalArgumentException("a truncation takes several steps");
+        }
+    }
+
+    /** Another partition has a newer version of the row, but a new key may still need the long values of this one. */
+    private void applyHidden(String id, Change change) {
+        String before = value(hiddenKey(id, change.stamp()));
+        String after = null;
+        if (change.action() instanceof Change.Put put && put.hasPlaceholders()) {
+            String previous = put.oldId() == null ? before : value(movedKey(put.oldId(), change));
+            after = previous != null && Columns.isObject(previous) ? Placeholders.fill(put.row(), previous) : null;
+        } else if (change.action() instanceof Change.Put put) {
+            after = put.row();
+        } else if (change.action() instanceof Change.Delete(boolean isMove) && isMove) {
+            keepMoved(id, change, Columns.isObject(before) ? before : null);
+        }
+        keepHidden(id, change.stamp(), after);
+    }
+
+    private void keepHidden(String id, Stamp stamp, @Nullable String row) {
+        if (stamp.isFromDebezium()) {
+            add(new ViewRecord(
+                    hiddenKey(id, stamp),
+                    row == null || Utils.utf8Length(row) > MAX_ROW_BYTES ? Columns.NULL : row,
+                    null));
+        }
+    }
+
+    private static String hiddenKey(String id, Stamp stamp) {
+        return ViewRecord.HIDDEN + id + "/" + stamp.partition();
+    }
+
+    /** Debezium's tombstone repeats the header of the deletion, without a place in the log. */
+    private void keepMoved(String id, Change change, @Nullable String row) {
+        if (change.stamp().lsn() == 0 ? row != null : value(movedKey(id, change)) == null) {
+            add(new ViewRecord(movedKey(id, change), row == null ? Columns.NULL : row, null));
         }
     }
 
@@ -152,11 +194,8 @@ final class ViewBatch {
 
     private void delete(String id, Change change, boolean isMove, @Nullable Latest latest) {
         if (isMove) {
-            String row = latest != null && change.stamp().isRepeatedAfter(latest.stamp()) ? null : row(latest);
-            // Debezium's tombstone repeats the header of the deletion, without a place in the log.
-            if (change.stamp().lsn() == 0 ? row != null : value(movedKey(id, change)) == null) {
-                add(new ViewRecord(movedKey(id, change), row == null ? Columns.NULL : row, null));
-            }
+            keepMoved(
+                    id, change, latest != null && change.stamp().isRepeatedAfter(latest.stamp()) ? null : row(latest));
         }
         if (hasManyPartitions) {
             replace(latest, new ViewRecord(ViewRecord.DELETED + id, "{}", change.stamp()));

@@ -38,8 +38,7 @@ final class ViewHost {
 
     private static final Logger LOG = LoggerFactory.getLogger(ViewHost.class);
 
-    static final long TICK_MS = 100;
-
+    private static final long TICK_MS = 100;
     private static final int BATCH_BYTES = 256 << 10;
     private static final long TIMEOUT_MS = 15_000;
     private static final long STORE_TIMEOUT_MS = 3_000;
@@ -47,7 +46,6 @@ final class ViewHost {
     private static final short ACKS_ALL = -1;
 
     final LeaderClaim claim;
-    final long startedMs = SteadyClock.nowMs();
 
     private final ContextInternal context;
     private final NodeViews.Dependencies deps;
@@ -57,6 +55,7 @@ final class ViewHost {
     private final Gate gate;
     private volatile ViewProgress progress = ViewProgress.LOADING;
     private volatile boolean isClosed;
+    private volatile long behindSinceMs = SteadyClock.nowMs();
     private long ticker = -1;
     private int failures;
     private @Nullable Run run;
@@ -93,6 +92,11 @@ final class ViewHost {
 
     ViewProgress progress() {
         return progress;
+    }
+
+    /** Returns when the view was last current under this leader, or else when the leader began. */
+    long behindSinceMs() {
+        return behindSinceMs;
     }
 
     /** Calls back with true if this node still leads the view. */
@@ -188,6 +192,9 @@ final class ViewHost {
     }
 
     private void publish(ViewProgress next) {
+        if (next.currentMs() > behindSinceMs) {
+            behindSinceMs = next.currentMs();
+        }
         Halt halt = next.halt();
         if (halt != null && !halt.equals(progress.halt())) {
             LOG.warn("the view {} has halted, because {}. {}", partition.topic(), halt.cause(), halt.remedy());

@@ -35,6 +35,9 @@ record ViewRecord(String key, @Nullable String value, @Nullable Stamp stamp) {
     /** Before an old id and a place in the database's log: the row that has got another id there. */
     static final String MOVED = ViewKeys.RESERVED + "moved/";
 
+    /** Before an id and a partition of the source: its row there, which a newer one in another partition hides. */
+    static final String HIDDEN = ViewKeys.RESERVED + "hidden/";
+
     private static final String STAMP_HEADER = "source";
     private static final int OVERHEAD_BYTES = 56;
 
@@ -73,7 +76,7 @@ record ViewRecord(String key, @Nullable String value, @Nullable Stamp stamp) {
     }
 
     boolean expires() {
-        return key.startsWith(DELETED) || key.startsWith(MOVED);
+        return key.startsWith(DELETED) || key.startsWith(MOVED) || key.startsWith(HIDDEN);
     }
 
     int sizeBytes() {

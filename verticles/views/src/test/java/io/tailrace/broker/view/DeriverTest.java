@@ -234,6 +234,38 @@ class DeriverTest {
     }
 
     @Test
+    void aNewKeyGetsItsLongValueAlthoughAnAddedPartitionHasReusedTheOldKey() {
+        ModelView view = new ModelView(1)
+                .write(0, key(1), event("c", 1, row("a", "long")))
+                .run();
+        changeKey(view, 2, 1, 2, "a");
+        view.source.add(new TreeMap<>());
+        view.write(1, key(1), event("c", 3, row("b", "other"))).unavailable.add(0);
+        view.run().unavailable.clear();
+
+        assertThat(view.run().rows()).containsExactly("a/2={'v':'long'}", "b/1={'v':'other'}");
+    }
+
+    @Test
+    void aRestartedConnectorMayRepeatAnyPartOfItsChanges() {
+        TestOptions.seeds(30).forEach(seed -> {
+            Random random = new Random(seed);
+            ModelView view = new ModelView(1 + random.nextInt(3));
+            Map<Integer, Map.Entry<Integer, String>> table = new TreeMap<>();
+            long repeatedFromMs = 0;
+            for (int lsn = 1; lsn <= 60; lsn++) {
+                repeatedFromMs = lsn == 30 ? view.nowMs : repeatedFromMs;
+                change(view, table, lsn, random);
+            }
+            List<String> rows = view.run().rows();
+
+            assertThat(view.repeatAfter(repeatedFromMs).run().rows())
+                    .as("seed %d", seed)
+                    .isEqualTo(rows);
+        });
+    }
+
+    @Test
     void consentToALostStartDoesNotCoverALaterGap() {
         ModelView view = new ModelView(1).write(0, "1", row("a", "x")).write(0, "2", row("a", "x"));
         view.starts.put(0, 1L);

@@ -66,6 +66,23 @@ final class ModelView {
         return this;
     }
 
+    /** Writes the later records again, in their order and with new timestamps. */
+    ModelView repeatAfter(long timestampMs) {
+        long shiftMs = nowMs - timestampMs;
+        for (int partition = 0; partition < source.size(); partition++) {
+            for (SimpleRecord it : List.copyOf(source.get(partition).values())) {
+                if (it.timestamp() > timestampMs) {
+                    source.get(partition)
+                            .put(
+                                    end(partition),
+                                    new SimpleRecord(it.timestamp() + shiftMs, it.key(), it.value(), it.headers()));
+                }
+            }
+        }
+        nowMs += shiftMs;
+        return this;
+    }
+
     /** Tests write JSON with single quotes. */
     static byte[] bytes(String json) {
         return json == null ? null : json.replace('\'', '"').getBytes(UTF_8);
