@@ -18,12 +18,15 @@ import { group } from './group.js';
 import { settingsPage } from './settings.js';
 import { subject } from './subject.js';
 import { schemaById, subjects } from './subjects.js';
+import { view, views } from './views.js';
 import { palette } from './palette.js';
 
 const ROUTES = [
   [/^\/?$/, overview, 'overview'],
   [/^\/topics$/, topics, 'topics'],
   [/^\/topics\/([^/]+)(?:\/([a-z]+))?$/, topic, 'topics'],
+  [/^\/views$/, views, 'views'],
+  [/^\/views\/([^/]+)$/, view, 'views'],
   [/^\/schemas$/, subjects, 'schemas'],
   [/^\/schemas\/ids\/(\d+)$/, schemaById, 'schemas'],
   [/^\/schemas\/([^/]+)$/, subject, 'schemas'],
@@ -37,6 +40,7 @@ const ROUTES = [
 const NAV = [
   ['overview', 'Overview', '#/', 'o'],
   ['topics', 'Topics', '#/topics', 't'],
+  ['views', 'Views', '#/views', 'v'],
   ['groups', 'Groups', '#/groups', 'g'],
   ['pages', 'Browsers', '#/pages', 'p'],
   ['schemas', 'Schemas', '#/schemas', 'r'],

@@ -8,6 +8,7 @@ import { h, put } from './dom.js';
 const PAGES = [
   ['overview', 'Overview', '#/'],
   ['topics', 'Topics', '#/topics'],
+  ['views', 'Views', '#/views'],
   ['groups', 'Groups', '#/groups'],
   ['pages', 'Browsers', '#/pages'],
   ['schemas', 'Schemas', '#/schemas'],

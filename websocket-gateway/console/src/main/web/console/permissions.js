@@ -19,9 +19,9 @@ export function mayOn({ authorizedOperations }, operation) {
   return authorizedOperations?.includes(operation) ?? true;
 }
 
-/** A topic with durable streams takes no other writes, and the nodes write the internal ones. */
+/** A topic with durable streams takes no other writes, and the nodes write views and the internal topics. */
 export function mayProduce(topic) {
-  return mayOn(topic, 'write') && !topic.streams && !topic.internal;
+  return mayOn(topic, 'write') && !topic.streams && !topic.view && !topic.internal;
 }
 
 export function mayCreateTopics() {

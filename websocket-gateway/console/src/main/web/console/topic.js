@@ -46,10 +46,10 @@ export async function topic(page, id, tab = 'records') {
 
   const acts = [
     mayProduce(known) && ['Write a file', () => importFile(id, known, () => wrote())],
-    mayOn(known, 'alter') && !known.internal && !known.streams && ['Add partitions', addPartitions],
+    mayOn(known, 'alter') && !known.internal && !known.streams && !known.view && ['Add partitions', addPartitions],
     may('alter') && ['Move partitions', () => movePartitions(known, () => load({ fresh: true }))],
     mayCreateTopics() && mayOn(known, 'describe-configs') && ['Copy the topic', () => (location.hash = `#/topics?copy=${name(id)}`)],
-    mayOn(known, 'delete') && !known.internal && ['Delete all records', purge],
+    mayOn(known, 'delete') && !known.internal && !known.view && ['Delete all records', purge],
     mayOn(known, 'delete') && !known.internal && ['Delete the topic', remove, 'bad'],
   ].filter(Boolean);
   const hasTab = { streams: Boolean(known.streams) && mayOn(known, 'read'), configuration: mayOn(known, 'describe-configs') };
@@ -61,7 +61,7 @@ export async function topic(page, id, tab = 'records') {
     content);
 
   function look() {
-    refresh(facts, known.internal && badge('internal'), badge(`${known.partitions} ${plural(known.partitions, 'partition')}`), keeps(known) && badge(`keeps ${keeps(known)}`),
+    refresh(facts, known.internal && badge('internal'), known.view && h('a', { href: `#/views/${name(id)}` }, badge('view', 'accent')), badge(`${known.partitions} ${plural(known.partitions, 'partition')}`), keeps(known) && badge(`keeps ${keeps(known)}`),
       hasDatabaseRows && known.cleanupPolicy?.includes('delete') && (known.retentionMs >= 0 || known.retentionBytes >= 0) && badge('live tables lose unchanged rows without cleanup.policy=compact', 'warn'),
       known.leaderless > 0 ? badge(`${known.leaderless} without a leader`, 'bad') : known.underReplicated && badge('under-replicated', 'warn'),
       h('span', { class: 'muted' }, short(known.records), ` ${plural(known.records, 'record')} · `, size(known.bytes), known.remoteBytes > 0 && ` on the nodes · ${size(known.remoteBytes)} in the remote store`));

@@ -28,7 +28,7 @@ export async function topics(page) {
     columns: COLUMNS,
     row: (one) => linked(one.name, `#/topics/${name(one.name)}`,
       h('td', { class: 'choosing' }, !one.internal && (mayOn(one, 'delete') || mayCreateTopics()) && h('input', { type: 'checkbox', 'aria-label': `Select ${one.name}`, checked: chosen.has(one.name), onchange: (event) => choose(one, event.target.checked) })),
-      h('td', null, h('a', { class: 'name', href: `#/topics/${name(one.name)}` }, one.name), one.internal && [' ', badge('internal')]),
+      h('td', null, h('a', { class: 'name', href: `#/topics/${name(one.name)}` }, one.name), one.internal && [' ', badge('internal')], one.view && [' ', badge('view')]),
       h('td', { class: 'number minor' }, short(one.partitions)),
       h('td', { class: 'number minor' }, one.replicationFactor),
       h('td', { class: 'number' }, short(one.records)),

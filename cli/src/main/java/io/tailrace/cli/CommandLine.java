@@ -70,6 +70,7 @@ public record CommandLine(
             "produce",
             "consume",
             "get",
+            "views",
             "groups",
             "dead-letters",
             "schemas",
@@ -105,6 +106,9 @@ public record CommandLine(
             case "consume" -> Consume.specs();
             case "dead-letters", "dead-letter", "dlq" -> DeadLetterCommands.specs();
             case "get" -> Get.specs();
+            case "views", "view" ->
+                Stream.concat(Views.specs().stream(), ViewEdits.specs().stream())
+                        .toList();
             case "groups", "group" ->
                 Stream.of(Groups.specs(), GroupChanges.specs())
                         .flatMap(List::stream)

@@ -11,6 +11,7 @@ import io.tailrace.cli.text.Table;
 import io.tailrace.cli.wire.Cluster;
 import io.tailrace.cli.wire.CommandException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -155,31 +156,10 @@ final class TopicEdits {
             int before = Topics.known(cluster, name).partitions().size();
             List<String> done = new ArrayList<>();
             if (!configs.isEmpty() || !unset.isEmpty()) {
-                AlterConfigsResource topic = new AlterConfigsResource()
-                        .setResourceType(Topics.RESOURCE)
-                        .setResourceName(name);
-                configs.forEach((key, given) -> {
-                    String value = Amount.forKey(key, given);
-                    topic.configs()
-                            .add(new AlterableConfig()
-                                    .setName(key)
-                                    .setConfigOperation(SET)
-                                    .setValue(value));
-                    done.add(key + "=" + value);
-                });
-                unset.forEach(key -> {
-                    topic.configs()
-                            .add(new AlterableConfig()
-                                    .setName(key)
-                                    .setConfigOperation(DELETE)
-                                    .setValue(null));
-                    done.add(key + " at the broker's default");
-                });
-                IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
-                request.resources().add(topic);
-                AlterConfigsResourceResponse result = cluster.any(request, new IncrementalAlterConfigsResponseData())
-                        .responses()
-                        .get(0);
+                configs.replaceAll(Amount::forKey);
+                configs.forEach((key, value) -> done.add(key + "=" + value));
+                unset.forEach(key -> done.add(key + " at the broker's default"));
+                AlterConfigsResourceResponse result = configure(cluster, name, configs, unset);
                 CommandException.check("topic " + name, result.errorCode(), result.errorMessage());
             }
             if (partitions.isPresent() && partitions.getAsInt() != before) {
@@ -197,6 +177,25 @@ final class TopicEdits {
             partitions.ifPresent(now -> done.add(count(now, "partition")));
             return CommandOutput.say(call, name + " has " + String.join(", ", done));
         }
+    }
+
+    /** Sets and removes settings of a topic in one step. The caller checks the result. */
+    static AlterConfigsResourceResponse configure(
+            Cluster cluster, String name, Map<String, String> set, Collection<String> unset) {
+        AlterConfigsResource topic =
+                new AlterConfigsResource().setResourceType(Topics.RESOURCE).setResourceName(name);
+        set.forEach((key, value) -> topic.configs()
+                .add(new AlterableConfig().setName(key).setConfigOperation(SET).setValue(value)));
+        unset.forEach(key -> topic.configs()
+                .add(new AlterableConfig()
+                        .setName(key)
+                        .setConfigOperation(DELETE)
+                        .setValue(null)));
+        IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
+        request.resources().add(topic);
+        return cluster.any(request, new IncrementalAlterConfigsResponseData())
+                .responses()
+                .getFirst();
     }
 
     private static int trim(Invocation call) {
@@ -251,7 +250,7 @@ final class TopicEdits {
         }
     }
 
-    private static int delete(Invocation call) {
+    static int delete(Invocation call) {
         DeleteTopicsRequestData request =
                 new DeleteTopicsRequestData().setTopicNames(call.words()).setTimeoutMs(TIMEOUT_MS);
         try (Cluster cluster = Server.cluster(call)) {

@@ -15,6 +15,7 @@ import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.debug.DebugResource;
 import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.gateway.DisconnectResource;
+import io.tailrace.broker.gateway.ViewResource;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinatorVerticle;
 import io.tailrace.broker.group.GroupCoordinators;
@@ -525,6 +526,7 @@ public final class NodeCore {
                         backup,
                         tiering,
                         debug,
+                        new ViewResource(metadata.view(), nodes, views),
                         new DisconnectResource(vertx, metadata.view()),
                         new RepairResource(config.node().id(), bus, metadata.view())));
         apis = created;

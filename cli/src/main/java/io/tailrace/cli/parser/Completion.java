@@ -64,7 +64,7 @@ public final class Completion {
                 CASES  esac
                   case $subject in
                     topics | produce | consume | dead-letters) names=topics ;;
-                    groups | schemas | profiles) names=$subject ;;
+                    groups | views | schemas | profiles) names=$subject ;;
                   esac
                   case $previous in
                     -P | --profile) words='' names=profiles ;;
@@ -112,7 +112,8 @@ public final class Completion {
                     .forEach(option -> script.append(fish("__fish_seen_subcommand_from " + spec.first(), option)));
         }
         common.forEach(option -> script.append(fish("true", option)));
-        for (String subjects : List.of("topics produce consume dead-letters", "groups", "schemas", "profiles")) {
+        for (String subjects :
+                List.of("topics produce consume dead-letters", "groups", "views", "schemas", "profiles")) {
             script.append(
                     "complete -c tailrace -n '__fish_seen_subcommand_from %s' -a '(tailrace %s --names 2>/dev/null)'\n"
                             .formatted(subjects, subjects.replaceFirst(" .*", "")));

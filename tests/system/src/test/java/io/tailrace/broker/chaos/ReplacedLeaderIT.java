@@ -114,6 +114,13 @@ final class ReplacedLeaderIT {
             // These follow from the committed metadata, and change nothing.
             Map.entry("POST /v1/admin/scale", "200 .*removable\":\\[].*"),
             Map.entry("DELETE /v1/admin/users/:user", "404 .*"),
+            Map.entry("GET /v1/admin/views", "200 (?!.*current).*"),
+            Map.entry("HEAD /v1/admin/views", "200 "),
+            Map.entry("GET /v1/admin/views/:view", "404 .*"),
+            Map.entry("HEAD /v1/admin/views/:view", "404 "),
+            Map.entry("PATCH /v1/admin/views/:view", "404 .*"),
+            Map.entry("DELETE /v1/admin/views/:view", "404 .*"),
+            Map.entry("POST /v1/admin/views/:view/skip", "404 .*"),
             // These need no leader.
             Map.entry("HEAD /v1/topics/:topic/records", "200 "),
             Map.entry("POST /v1/tokens", "200 .*"),
@@ -125,6 +132,7 @@ final class ReplacedLeaderIT {
     private static final Map<String, String> BODIES = Map.ofEntries(
             Map.entry("/v1/topics/:topic/records", "{'key':'k','value':'v'}"),
             Map.entry("/v1/admin/topics", "{'name':'newer'}"),
+            Map.entry("/v1/admin/views", "{'name':'newer-view','source':'news','columns':['id']}"),
             Map.entry("/v1/admin/groups/:group/offsets", "{'topic':'news','to':'earliest'}"),
             Map.entry("/v1/admin/topics/:topic/partitions", "{'count':2}"),
             Map.entry("/v1/admin/topics/:topic/configs", "{'set':{'retention.ms':'99999999'}}"),

@@ -95,6 +95,7 @@ public final class AdminRoutes {
         add("POST", "topics/{topic}/reassignments", moves::alter);
         add("GET", "topics/{topic}/configs", topicConfigs::describe);
         add("PATCH", "topics/{topic}/configs", topicConfigs::alter);
+        addViews(new ViewRoutes(apis, topics, topicOperations, topicConfigs));
         add("GET", "groups", groups::list);
         add("GET", "groups/{group}", groups::describe);
         add("DELETE", "groups/{group}", groupOperations::delete);
@@ -110,6 +111,15 @@ public final class AdminRoutes {
         add("DELETE", "users/{user}", users::delete);
         add("GET", "quotas", quotas::list);
         add("PATCH", "quotas", quotas::alter);
+    }
+
+    private void addViews(ViewRoutes views) {
+        add("GET", "views", views::list);
+        add("POST", "views", views::create);
+        add("GET", "views/{view}", views::describe);
+        add("PATCH", "views/{view}", views::alter);
+        add("DELETE", "views/{view}", views::delete);
+        add("POST", "views/{view}/skip", views::skip);
     }
 
     /** Returns the sampler that measures the lag of groups. */

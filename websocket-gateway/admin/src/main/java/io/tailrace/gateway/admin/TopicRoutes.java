@@ -11,6 +11,7 @@ import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.AdminException;
+import io.tailrace.protocol.view.ViewDefinition;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -140,6 +141,7 @@ final class TopicRoutes {
             return Row.of(topic, sample)
                     .json(ask.visitor())
                     .put("set", topic.configs().size())
+                    .put("view", ViewDefinition.isView(topic.configs()))
                     .put("streams", StreamTopics.isEnabled(topic.configs()))
                     .put("partitionList", partitions);
         });

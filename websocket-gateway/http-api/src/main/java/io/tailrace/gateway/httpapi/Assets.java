@@ -99,7 +99,9 @@ public final class Assets {
             "tiering.js",
             "topic.js",
             "topics.js",
-            "values.js");
+            "values.js",
+            "view-dialogs.js",
+            "views.js");
 
     /** The cache-control value for files whose URL contains the version, and which therefore never change. */
     private static final String CACHE_FOREVER = "max-age=31536000, immutable";

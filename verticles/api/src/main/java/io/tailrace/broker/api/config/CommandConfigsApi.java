@@ -37,6 +37,10 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource resource, Authorizer authorizer)
         implements ForwardingApi<Q> {
+
+    private static final Outcome DENIED =
+            Outcome.refused(Errors.CLUSTER_AUTHORIZATION_FAILED, Errors.CLUSTER_AUTHORIZATION_FAILED.message());
+
     /** The feature behind a resource type. Thread-safe; its futures never fail. */
     public interface Resource {
         byte type();
@@ -49,6 +53,14 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
         /** Returns the operations on the cluster that a command needs, all of them. */
         default List<AclOperation> commandOperations() {
             return List.of(AclOperation.ALTER_CONFIGS, AclOperation.ALTER);
+        }
+
+        /** Checks the reader's rights, and describes. A resource whose rights are those on topics replaces this. */
+        default Future<DescribeConfigsResponseData> describeFor(
+                Permissions sender, DescribeConfigsRequestData request) {
+            return readOperations().stream().allMatch(sender::onCluster)
+                    ? describe(request, isFromNode(sender.context()))
+                    : Future.succeededFuture(described(request, DENIED, List.of()));
         }
 
         /** @param isFromNode whether another node has passed the request on */
@@ -67,14 +79,10 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, Q request) {
-        Outcome denied =
-                Outcome.refused(Errors.CLUSTER_AUTHORIZATION_FAILED, Errors.CLUSTER_AUTHORIZATION_FAILED.message());
         if (request instanceof DescribeConfigsRequestData it
                 && it.resources().size() == 1
                 && it.resources().getFirst().resourceType() == resource.type()) {
-            return resource.readOperations().stream().allMatch(new Permissions(authorizer, context)::onCluster)
-                    ? resource.describe(it, isFromNode(context))
-                    : Future.succeededFuture(described(it, denied, List.of()));
+            return resource.describeFor(new Permissions(authorizer, context), it);
         }
         if (request instanceof IncrementalAlterConfigsRequestData it
                 && it.resources().size() == 1
@@ -82,7 +90,7 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
             Permissions sender = new Permissions(authorizer, context);
             return resource.commandOperations().stream().allMatch(sender::onCluster)
                     ? resource.command(it, isFromNode(context))
-                    : Future.succeededFuture(reported(it, denied));
+                    : Future.succeededFuture(reported(it, DENIED));
         }
         return api.handle(context, request);
     }

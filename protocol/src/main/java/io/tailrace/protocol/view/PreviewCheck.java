@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.protocol.view;
+
+import io.tailrace.protocol.text.EditDistance;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Compares the definition of a new view with a sample of its source. */
+public record PreviewCheck(ViewDefinition definition, ViewPreview preview) {
+
+    private static final int MAX_LISTED_COLUMNS = 100;
+    private static final int MAX_EDITS = 2;
+
+    /**
+     * Returns why the view should not be created.
+     *
+     * @param skipCheck how the user can create it without this check, such as "add --no-check"
+     * @param acceptIncomplete how the user can consent to missing rows
+     */
+    public Optional<String> objection(String skipCheck, String acceptIncomplete) {
+        String source = definition.source();
+        List<String> unknown = Stream.concat(definition.by().stream(), definition.columns().stream())
+                .distinct()
+                .filter(it -> !preview.columns().contains(it))
+                .map(this::withSuggestion)
+                .toList();
+        if (!unknown.isEmpty() && !preview.columns().isEmpty()) {
+            return Optional.of(source + " has no column " + String.join(", ", unknown) + ". Its columns are "
+                    + listedColumns() + ". For a column that few rows have, or that comes later, " + skipCheck + ".");
+        }
+        if (preview.rows().isEmpty() && !preview.errors().isEmpty()) {
+            return Optional.of("no sampled record of " + source + " gives a row ("
+                    + preview.errors().get(0) + "). To create the view anyway, " + skipCheck + ".");
+        }
+        if (preview.isStartGone() && !definition.acceptsIncomplete()) {
+            return Optional.of(source + " has lost its first records, so the view would lack the rows that have not"
+                    + " changed since. Have the connector take a new snapshot if you need them, and " + acceptIncomplete
+                    + ".");
+        }
+        return Optional.empty();
+    }
+
+    /** Returns what the user should know, although the view can be created. */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        if (preview.columns().isEmpty()) {
+            warnings.add("the sample of " + definition.source() + " has no row, so the columns were not checked");
+        }
+        preview.errors().forEach(it -> warnings.add("a record cannot be read: " + it));
+        return warnings;
+    }
+
+    /** Returns the fields of the preview's JSON. */
+    public Map<String, Object> fields() {
+        return new TreeMap<>(Map.of(
+                "format",
+                preview.format(),
+                "columns",
+                preview.columns(),
+                "rows",
+                preview.rows(),
+                "warnings",
+                warnings()));
+    }
+
+    private String withSuggestion(String column) {
+        return preview.columns().stream()
+                .limit(MAX_LISTED_COLUMNS)
+                .filter(it -> Math.abs(it.length() - column.length()) <= MAX_EDITS)
+                .min(Comparator.comparingInt(it -> EditDistance.between(column, it)))
+                .filter(it -> EditDistance.between(column, it) <= Math.min(MAX_EDITS, column.length() / 3))
+                .map(it -> column + " (did you mean " + it + "?)")
+                .orElse(column);
+    }
+
+    private String listedColumns() {
+        int more = preview.columns().size() - MAX_LISTED_COLUMNS;
+        return preview.columns().stream()
+                .limit(MAX_LISTED_COLUMNS)
+                .collect(Collectors.joining(", ", "", more > 0 ? " and " + more + " more" : ""));
+    }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.support.Eventually;
+import io.tailrace.support.Http;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code tailrace views} and the admin routes of views. Commands run as an administrator, and routes as a named user. */
+@Timeout(300)
+final class ViewCommandsIT {
+
+    private static BrokerFixture node;
+
+    @BeforeAll
+    static void start(@TempDir Path dir) {
+        node = BrokerFixture.start(
+                dir,
+                "http.authentication",
+                "basic",
+                "authorizer.class.name",
+                "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users",
+                "User:ANONYMOUS;User:admin");
+        ok("users set admin --password secret");
+        ok("users set mira --password secret");
+        source("tickets");
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @Test
+    void aViewIsPreviewedCreatedChangedAndDeleted() {
+        String create = "views create open --from tickets --by tenant_id --columns id --columns status --index id";
+        assertThat(ok(create + " --dry-run"))
+                .contains("t1/1  {\"id\":1,\"status\":\"open\"}", "Left out: ", "note", "would create")
+                .doesNotContain("private");
+        assertThat(fails(1, "views open")).contains("there is no view open");
+
+        assertThat(ok(create + " --wait")).endsWith("created the view open\nopen is current, with 3 rows");
+        assertThat(fails(1, create)).contains("already exists");
+        assertThat(run("views").lines()).anyMatch(it -> it.matches("open +tickets +\\w+ +3 +0 +0"));
+        assertThat(ok("views list --names").lines()).contains("open").doesNotContain("tickets");
+        assertThat(fails(1, "views describe opne")).contains("did you mean open?");
+
+        ok("views alter open --index status --claim org --group staff");
+        assertThat(ok("views describe open")).contains("Indexes     status\n", "org, in the group staff");
+        assertThat(fails(1, "views alter open --index note")).contains("--index has 'note'");
+        assertThat(fails(2, "views alter open --claim org --no-claim")).contains("both set and remove");
+        ok("views alter open --no-claim --no-index");
+        assertThat(ok("views open --json")).contains("\"indexes\":[],\"claim\":null,\"group\":null");
+
+        assertThat(fails(1, "views skip open")).contains("nothing to skip");
+        assertThat(fails(1, "views delete open tickets")).contains("there is no view tickets");
+        assertThat(ok("views delete open")).isEqualTo("deleted open");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            1 | --from tickets --columns id,stauts            | no column stauts .did you mean status?.*Its columns are .*note
+            1 | --from tickets --columns id --by Tenant_ID    | did you mean tenant_id
+            1 | --from ticket --columns id                    | there is no topic ticket; did you mean tickets
+            2 | --from tickets                                | --columns .*tenant_id
+            2 | --columns id                                  | --from TOPIC
+            2 | --from tickets --columns id --claim org       | --claim needs --by
+            2 | --from tickets --columns id --index status    | which is not in --columns
+            2 | --from tickets --columns after.id             | one top-level field
+            2 | --from tickets --columns id --by id --by note | only one --by
+            """)
+    void aBadDefinitionCreatesNothing(int code, String options, String message) {
+        assertThat(fails(code, "views create bad " + options)).containsPattern(message);
+        assertThat(ok("topics --names").lines()).doesNotContain("bad");
+    }
+
+    @Test
+    void thePreviewReportsWhatIsWrongWithTheSource() {
+        String create = "views create odd-view --from odd --columns id --dry-run";
+        ok(create + " --no-check");
+        node.topic("odd", 1);
+        assertThat(run(create).complaints()).contains("the columns were not checked");
+        node.produce(1, i -> new ProducerRecord<>("odd", "1", "no JSON"));
+        assertThat(fails(1, create)).contains("no sampled record of odd gives a row");
+        node.produce(1, i -> new ProducerRecord<>("odd", "1", "{\"id\":\"" + "é".repeat(40_000) + "\"}"));
+        ok("topics trim odd --before 1");
+        assertThat(fails(1, create)).contains("has lost its first records", "--accept-incomplete");
+        assertThat(ok(create + " --accept-incomplete")).contains("éé...");
+    }
+
+    @Test
+    void eachSkipPassesOneHalt() throws Exception {
+        source("keyless");
+        node.produce(2, i -> new ProducerRecord<>("keyless", null, "{\"id\":9}"));
+        assertThat(fails(1, "views create halting --from keyless --columns id --wait"))
+                .contains("has halted", "tailrace views skip halting");
+        assertThat(run("views").code()).isOne();
+        String skip =
+                "{'skip':'" + new JsonObject(run("views halting -j").lines().getFirst()).getString("skip") + "'}";
+
+        assertThat(http("admin", "POST", "/halting/skip", skip)).startsWith("200");
+        Eventually.await().untilAsserted(() -> assertThat(http("admin", "GET", "/halting", ""))
+                .contains("halted", "offset 4"));
+        assertThat(http("admin", "POST", "/halting/skip", skip)).startsWith("400");
+
+        assertThat(ok("views skip halting")).contains("offset 4");
+        Eventually.await().untilAsserted(() -> assertThat(ok("views halting")).contains("current"));
+    }
+
+    @Test
+    void routesRejectUnknownFieldsAndOtherTopics() throws Exception {
+        String view = "{'name':'routed','source':'tickets','by':'tenant_id','claim':'org','columns':";
+        assertThat(http("admin", "POST", "", view + "['stauts']}"))
+                .startsWith("400")
+                .contains("did you mean status?");
+        assertThat(http("admin", "POST", "", view + "'id'}")).startsWith("400").contains("a list of names");
+        assertThat(http("admin", "POST", "", view + "['id'],'groups':'staff'}"))
+                .startsWith("400")
+                .contains("groups");
+        assertThat(http("admin", "POST", "", view + "['id'],'validateOnly':true}"))
+                .startsWith("200")
+                .contains("t1/1");
+        assertThat(http("admin", "GET", "/routed", "")).startsWith("404");
+
+        assertThat(http("admin", "POST", "", view + "['id']}")).startsWith("200");
+        assertThat(http("admin", "PATCH", "/routed", "{'columns':['note']}")).startsWith("400");
+        assertThat(http("admin", "PATCH", "/routed", "{'claim':null,'indexes':['id']}"))
+                .startsWith("200");
+        assertThat(http("admin", "GET", "?search=rout", ""))
+                .contains("\"indexes\":[\"id\"],\"claim\":null", "\"total\":1");
+        assertThat(http("admin", "DELETE", "/tickets", "")).startsWith("404");
+        assertThat(http("admin", "DELETE", "/routed", "")).startsWith("200");
+    }
+
+    @Test
+    void aUserSeesOnlyWhatTheRulesAllow() throws Exception {
+        ok("views create theirs --from tickets --columns id");
+        ok("rules allow mira all --topic mine");
+        // The rejection of a misspelt column would list the others.
+        assertThat(http("mira", "POST", "", "{'name':'mine','source':'tickets','columns':['x']}"))
+                .startsWith("403")
+                .doesNotContain("note");
+        assertThat(List.of(
+                        http("mira", "GET", "/theirs", ""),
+                        http("mira", "GET", "/missing", ""),
+                        http("mira", "PATCH", "/theirs", "{'indexes':[]}"),
+                        http("mira", "POST", "/theirs/skip", "{'skip':'0:1'}"),
+                        http("mira", "DELETE", "/theirs", "")))
+                .allMatch(it -> it.startsWith("403"));
+
+        ok("rules allow mira read --topic tickets");
+        assertThat(http("mira", "POST", "", "{'name':'mine','source':'tickets','columns':['id']}"))
+                .startsWith("200");
+        Eventually.await().untilAsserted(() -> assertThat(http("mira", "GET", "", ""))
+                .contains("mine", "current", "\"total\":1"));
+    }
+
+    private static void source(String topic) {
+        node.topic(topic, 1);
+        node.produce(
+                3,
+                i -> new ProducerRecord<>(
+                        topic,
+                        "" + i,
+                        JsonObject.of("id", i, "tenant_id", "t" + i, "status", "open", "note", "private")
+                                .encode()));
+    }
+
+    private static TypedLine run(String line) {
+        return TypedLine.run(node.address(), new byte[0], line.split(" "));
+    }
+
+    private static String ok(String line) {
+        TypedLine result = run(line);
+        assertThat(result.code())
+                .as("%s: %s%s", line, result.complaints(), result.lines())
+                .isZero();
+        return String.join("\n", result.lines());
+    }
+
+    private static String fails(int code, String line) {
+        TypedLine result = run(line);
+        assertThat(result.code())
+                .as("%s: %s%s", line, result.complaints(), result.lines())
+                .isEqualTo(code);
+        return result.complaints();
+    }
+
+    /** Returns the status and the body. */
+    private static String http(String user, String method, String path, String body) throws Exception {
+        HttpResponse<String> response =
+                Http.send(HttpRequest.newBuilder(URI.create(node.web() + "v1/admin/views" + path))
+                        .header(
+                                "authorization",
+                                "Basic " + Base64.getEncoder().encodeToString((user + ":secret").getBytes(UTF_8)))
+                        .header("content-type", "application/json")
+                        .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"'))));
+        return response.statusCode() + " " + response.body();
+    }
+}

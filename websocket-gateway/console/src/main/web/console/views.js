@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// The list of views, and the page of one view.
+
+import { api, name } from './api.js';
+import { badge, button, empty, tile } from './controls.js';
+import { h, put, refresh } from './dom.js';
+import { count, duration, plural, size } from './format.js';
+import { linked, list } from './lists.js';
+import { mayCreateTopics, mayOn } from './permissions.js';
+import { alterView, createView, deleteView, skipRecords } from './view-dialogs.js';
+
+const COLUMNS = [[null, 'View'], [null, 'Source', 'minor'], [null, 'Tenant', 'minor'], [null, 'Rows', 'number'], [null, 'Lag', 'number minor'], [null, 'State']];
+const TONES = { current: 'good', building: 'accent', importing: 'accent', behind: 'warn', unknown: 'warn', halted: 'bad' };
+
+const known = (number, format = count) => (number === null ? '–' : format(number));
+const sentence = (text) => text[0].toUpperCase() + text.slice(1);
+
+function stateOf({ state, percent, unreadableRows }) {
+  return h('div', { class: 'facts' },
+    badge(percent === null ? state : `${state}, ${percent} %`, TONES[state]),
+    percent !== null && h('progress', { max: 100, value: percent, 'aria-label': 'Progress of the build' }),
+    unreadableRows > 0 && badge(`${count(unreadableRows)} unreadable`, 'warn'));
+}
+
+export function views(page) {
+  page.trail(['Views']);
+  const found = list(page, {
+    path: 'views',
+    columns: COLUMNS,
+    row: (one) => linked(one.name, `#/views/${name(one.name)}`,
+      h('td', null, h('a', { class: 'name', href: `#/views/${name(one.name)}` }, one.name)),
+      h('td', { class: 'mono minor' }, one.source),
+      h('td', { class: 'mono minor' }, one.by ?? '–'),
+      h('td', { class: 'number' }, known(one.rows)),
+      h('td', { class: 'number minor' }, known(one.lagRecords)),
+      h('td', null, stateOf(one))),
+    nothing: ({ search }) => (search
+      ? empty(`No view has “${search}” in its name`)
+      : empty('No views yet', h('p', { class: 'muted' }, 'A view turns a topic into a live table for each tenant, with only the columns that you choose.'))),
+  });
+  put(page.main,
+    h('div', { class: 'toolbar' }, h('h1', null, 'Views'), found.search, h('span', { class: 'grow' }),
+      mayCreateTopics() && button('Create view', { name: 'plus', kind: 'primary', 'data-key': 'c', title: 'c', onclick: createView })),
+    found.element);
+  found.start();
+}
+
+export function view(page, id) {
+  page.trail(['Views', '#/views'], [id]);
+  const content = h('div', { class: 'tab' });
+  put(page.main, content);
+  async function load() {
+    try {
+      refresh(content, details(await api(`views/${name(id)}`, { signal: page.signal }), load));
+    } catch (failure) {
+      if (failure.status !== 404) throw failure;
+      refresh(content, h('h1', { class: 'unseen' }, id), empty(`There is no view ${id}`, h('a', { href: '#/views' }, 'All views')));
+    }
+  }
+  return page.every(2_000, load);
+}
+
+function details(it, reload) {
+  const mayAlter = mayOn(it, 'alter-configs');
+  return [
+    h('div', { class: 'toolbar' }, h('h1', { class: 'mono' }, it.name), stateOf(it), h('span', { class: 'grow' }),
+      mayOn(it, 'read') && h('a', { class: 'button', href: `#/topics/${name(it.name)}` }, 'Records'),
+      mayAlter && button('Change', { name: 'settings', onclick: () => alterView(it, reload) }),
+      mayOn(it, 'delete') && button('Delete', { name: 'trash', kind: 'danger quiet', onclick: () => deleteView(it) })),
+    it.cause && card(it.state === 'halted' ? 'Why it has halted' : 'What it waits for',
+      it.skip && mayAlter && button('Skip and continue', { onclick: () => skipRecords(it, reload) }),
+      h('p', { role: 'status' }, sentence(it.cause)),
+      it.remedy && h('p', { class: 'why' }, `Remedy: ${it.remedy}`)),
+    it.unreadableRows > 0 && card(`It lacks ${count(it.unreadableRows)} ${plural(it.unreadableRows, 'row')}`, null,
+      h('p', { class: 'why' }, 'A row is missing while its newest record cannot be read.', it.lastUnreadable && ` The last one: ${it.lastUnreadable}`)),
+    h('div', { class: 'tiles' },
+      tile('Rows', known(it.rows), it.by && 'of all tenants'),
+      tile('Lag', known(it.lagRecords), it.lagMs >= 1000 ? `records, for ${duration(it.lagMs)}` : 'records of the source'),
+      tile('Store', known(it.storeBytes, size), 'rows and indexes on disk'),
+      tile('Leader', known(it.leader, (node) => `Node ${node}`), 'derives the rows')),
+    card('Definition', null, definition(it)),
+    card('In a page', null, h('code', null, `useTable('${it.name}', { ${it.indexes.length > 0 ? `orderBy: '-${it.indexes[0]}', ` : ''}limit: 50, total: true })`)),
+  ];
+}
+
+function card(title, action, ...content) {
+  return h('section', { class: 'card' }, h('header', null, h('h2', null, title), action), content);
+}
+
+function definition({ source, acceptIncomplete, by, columns, indexes, claim, group }) {
+  const code = (text) => h('code', null, text);
+  const entries = {
+    Source: [h('a', { class: 'name', href: `#/topics/${name(source)}` }, source), acceptIncomplete && [' ', badge('may be incomplete', 'warn')]],
+    Tenant: by ? code(by) : 'none',
+    Columns: code(columns.join(', ')),
+    Indexes: indexes.length > 0 ? code(indexes.join(', ')) : 'none',
+    Access: [
+      claim && ['An OIDC token', group && [' of the group ', code(group)], ' reads the tenants in its claim ', code(claim), '. '],
+      by && ['A Tailrace token reads a tenant by the keys ', code('TENANT/*'), '. '],
+      'A user who may read the topic reads all rows.',
+    ],
+  };
+  return h('dl', { class: 'view-definition' }, Object.entries(entries).map(([term, text]) => [h('dt', { class: 'muted' }, term), h('dd', null, text)]));
+}
