@@ -149,7 +149,11 @@ test('a test that cannot hold for the type of its field is reported', async (t) 
   await assert.rejects(it.rows({ json: { status: new Set(['open']) } }), /of type Set/);
   assert.equal((await backend('topics/untyped/search', { filter, partitions: [(await client.get('untyped', 1)).partition] })).warnings[0].code, 'type');
 
-  await it.write({ key: 2, value: { amount: '250.00' } });
+  const table = client.table('untyped', { filter: { json: { due: '2027-01-05' } } });
+  assert.deepEqual(await table.until(() => table.warnings.map(({ code }) => code)), ['type']);
+
+  await it.write({ key: 2, value: { amount: '250.00', due: '2027-01-05' } });
+  await table.until((rows) => rows.length === 1 && table.warnings.length === 0);
   assert.equal((await live[0].first).value.key, '2');
 });
 

@@ -147,6 +147,21 @@ final class ConsoleRecordsIT {
     }
 
     @Test
+    void filtersAndShowsDebeziumsTypesAndWarnsOfRetention() {
+        topic(
+                "tickets",
+                1,
+                """
+                {"schema":{"type":"struct","fields":[{"field":"before"},{"field":"after","fields":[\
+                {"field":"due","name":"io.debezium.time.Date"}]}]},"payload":{"before":null,"after":{"due":20823}}}""");
+        open("/topics/tickets?filter=json.after.due%3C2027-01-31");
+        browser.find(".opener").click();
+
+        browser.until("the date", () -> browser.shows("\"2027-01-05\""));
+        browser.until("the warning", () -> browser.shows("live tables lose unchanged rows"));
+    }
+
+    @Test
     void writesTheRecordAgainThatIsShown() {
         ProducerRecord<byte[], byte[]> tombstone = new ProducerRecord<>("again", 0, new byte[] {(byte) 0xff, 1}, null);
         tombstone.headers().add(new RecordHeader("a", bytes("1"))).add(new RecordHeader("a", new byte[] {(byte) 0xfe}));

@@ -109,12 +109,12 @@ public final class View {
         return watch == null ? null : watch.warning();
     }
 
-    boolean examinesTypes() {
+    public boolean examinesTypes() {
         return watch != null && watch.needsRecords();
     }
 
     /** Examines a record that an index may keep from {@link #shows}. */
-    void examineTypes(Record record) {
+    public void examineTypes(Record record) {
         if (watch == null || !watch.needsRecords()) {
             return;
         }

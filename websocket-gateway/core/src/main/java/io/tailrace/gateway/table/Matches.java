@@ -49,6 +49,8 @@ final class Matches {
     private @Nullable TypeCheck types;
 
     private boolean isPassing;
+    private boolean hasExaminedTypes;
+    private boolean isMistyped;
 
     /** The last key that the running pass has counted; null before the first. */
     private byte @Nullable [] passedKey;
@@ -97,6 +99,7 @@ final class Matches {
             Record record = rows.parse(version);
             version.matched = view.shows(record) && !view.isDeletion(record);
             version.testedBy = id;
+            isMistyped &= !version.matched;
         }
         return version.matched;
     }
@@ -155,12 +158,37 @@ final class Matches {
 
     /** Brings the window up to date. Returns true if pages can be made, and false if {@link #advance} has work to do. */
     boolean settle() {
+        if (!hasExaminedTypes) {
+            examineTypes();
+        }
         if (!isPassing && window != null && !window.settle()) {
             window.reopen();
             window.doubleSpares();
             beginPass();
         }
         return !isPassing;
+    }
+
+    /** A test of equality may wait for a row of its type, so a mismatch is only a warning. One row usually settles it. */
+    private void examineTypes() {
+        hasExaminedTypes = true;
+        View watched = view.watched();
+        try {
+            scan(null, version -> {
+                if (watched.examinesTypes() && version.hasValue() && !version.isWithheld) {
+                    watched.examineTypes(rows.parse(version));
+                }
+                return watched.examinesTypes();
+            });
+            isMistyped = watched.typeWarning() != null;
+        } catch (RuntimeException schemaUnknown) {
+            isMistyped = false; // The page that needs the row handles the failure.
+        }
+    }
+
+    /** Returns true if the first rows had a field only in a type that its test rules out, and no row has matched since. */
+    boolean isMistyped() {
+        return isMistyped;
     }
 
     /** Takes one turn of the pass. */

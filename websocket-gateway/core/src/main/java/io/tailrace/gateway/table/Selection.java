@@ -55,6 +55,7 @@ final class Selection {
             keySchemasSeen = table.keySchemas().count();
         }
         int warnings = table.warnings()
+                | Warning.TYPE.when(matches.isMistyped())
                 | Warning.KEY_SCHEMA.when(keySchemasDiffer)
                 | Warning.ORDER.when(
                         Integer.bitCount(presentFields) < query.orderBy().size());

@@ -17,6 +17,9 @@ enum Warning {
             "memory",
             "the topic exceeds the node's memory for tables, so each filter on values reads all of it;"
                     + " select rows by a key prefix, create a view (tailrace views create), or use a larger heap (TAILRACE_HEAP)"),
+    TYPE(
+            "type",
+            "a field of the filter has another type than its operand, so no row matches; compare it in the form that the rows have"),
     ORDER("order", "no row has had a value in one of the fields of orderBy; check its spelling"),
     KEYS_SPLIT(
             "keys-split",
