@@ -17,7 +17,7 @@ const CONTENT = ['key', 'value', 'headers'];
 const TIME = ['timestamp', 'time'];
 
 /** The other fields that the console and `consume --json` save. */
-const PLACE = ['topic', 'partition', 'offset', 'decoded', 'keyPayload', 'payload'];
+const PLACE = ['topic', 'partition', 'offset', 'decoded', 'keypayload', 'payload'];
 
 const MAX_DROPPED_NAMES = 20;
 

@@ -30,9 +30,9 @@ public final class RecordReader {
     private static final List<String> CONTENT = List.of("key", "value", "headers");
     private static final List<String> TIME = List.of("timestamp", "time");
 
-    /** The other fields that the console and {@code consume --json} save. */
+    /** The other fields that the console and {@code consume --json} save, in lower case. */
     private static final List<String> PLACE =
-            List.of("topic", "partition", "offset", "decoded", "keyPayload", "payload");
+            List.of("topic", "partition", "offset", "decoded", "keypayload", "payload");
 
     private static final int MAX_DROPPED_NAMES = 20;
 
