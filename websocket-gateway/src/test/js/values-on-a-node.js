@@ -149,8 +149,10 @@ test('a test that cannot hold for the type of its field is reported', async (t) 
   await assert.rejects(it.rows({ json: { status: new Set(['open']) } }), /of type Set/);
   assert.equal((await backend('topics/untyped/search', { filter, partitions: [(await client.get('untyped', 1)).partition] })).warnings[0].code, 'type');
 
-  const table = client.table('untyped', { filter: { json: { due: '2027-01-05' } } });
-  assert.deepEqual(await table.until(() => table.warnings.map(({ code }) => code)), ['type']);
+  // The node keeps a first filter's rows by themselves, and later ones among those of the whole table.
+  const warnings = (one) => one.until(() => one.warnings.map(({ code }) => code));
+  const [table, whole, later] = [{ due: '2027-01-05' }, undefined, { amount: 250 }].map((json) => client.table('untyped', { filter: json && { json } }));
+  assert.deepEqual([await warnings(table), await warnings(whole), await warnings(later)], [['type'], [], ['type']]);
 
   await it.write({ key: 2, value: { amount: '250.00', due: '2027-01-05' } });
   await table.until((rows) => rows.length === 1 && table.warnings.length === 0);

@@ -103,10 +103,16 @@ public record ValueFilter(Mode mode, List<Filter.HeaderTest> headers, List<Field
                         .toList());
         View view = new View(Encoding.JSON_FRAME, filter)
                 .decodedBy(
-                        mode == Mode.UNDECODED ? null : TopicSchemas.shared(registry, topic, mode == Mode.ALL_SCHEMAS));
+                        mode == Mode.UNDECODED ? null : TopicSchemas.shared(registry, topic, mode == Mode.ALL_SCHEMAS))
+                .watched();
         return record -> {
             try {
-                return view.shows(record);
+                if (!view.examinesTypes()) {
+                    return view.shows(record);
+                }
+                // The receiver needs the values that raise a warning of types, and the one that clears it.
+                boolean hadWarning = view.typeWarning() != null;
+                return view.shows(record) || hadWarning || view.typeWarning() != null;
             } catch (RuntimeException schemaUnknown) {
                 return true; // The receiver repeats the test, and handles the failure.
             }

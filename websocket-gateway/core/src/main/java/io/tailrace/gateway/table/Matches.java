@@ -49,7 +49,10 @@ final class Matches {
     private @Nullable TypeCheck types;
 
     private boolean isPassing;
-    private boolean hasExaminedTypes;
+
+    /** Null once the types of the first rows are examined. */
+    private @Nullable View unexamined;
+
     private boolean isMistyped;
 
     /** The last key that the running pass has counted; null before the first. */
@@ -74,6 +77,7 @@ final class Matches {
                 : null;
         TypeCheck check = table.isFiltered() ? table.types() : new TypeCheck(view);
         this.types = check.hasPassed() ? null : check;
+        this.unexamined = table.isFiltered() ? table.watched() : view.watched();
         this.isPassing = types != null || needsAllRows();
     }
 
@@ -158,8 +162,9 @@ final class Matches {
 
     /** Brings the window up to date. Returns true if pages can be made, and false if {@link #advance} has work to do. */
     boolean settle() {
-        if (!hasExaminedTypes) {
-            examineTypes();
+        if (unexamined != null) {
+            examineTypes(unexamined);
+            unexamined = null;
         }
         if (!isPassing && window != null && !window.settle()) {
             window.reopen();
@@ -170,9 +175,7 @@ final class Matches {
     }
 
     /** A test of equality may wait for a row of its type, so a mismatch is only a warning. One row usually settles it. */
-    private void examineTypes() {
-        hasExaminedTypes = true;
-        View watched = view.watched();
+    private void examineTypes(View watched) {
         try {
             scan(null, version -> {
                 if (watched.examinesTypes() && version.hasValue() && !version.isWithheld) {

@@ -48,6 +48,7 @@ final class Table {
     private final ValueFilter values;
     private final Checks checks;
     private final TypeCheck types;
+    private final View watched;
     private final FieldHashes fieldHashes;
     private final KeySchemas keySchemas = new KeySchemas();
     private final Map<Integer, PartitionRows> partitions = new TreeMap<>();
@@ -70,6 +71,7 @@ final class Table {
         this.values = ValueFilter.of(source.kept);
         this.checks = new Checks(rows, ranges, new Pruning(topicPartitions));
         this.types = new TypeCheck(source.kept);
+        this.watched = source.kept.watched();
         this.fieldHashes = new FieldHashes(rows);
         memory.filteredTables += isFiltered() ? 1 : 0;
     }
@@ -88,6 +90,11 @@ final class Table {
 
     TypeCheck types() {
         return types;
+    }
+
+    /** Returns the table's own filter, whose warning covers the records that it has not kept. */
+    View watched() {
+        return watched;
     }
 
     FieldHashes fieldHashes() {
@@ -115,7 +122,7 @@ final class Table {
         }
         types.note(record);
         try {
-            return source.kept.shows(record);
+            return watched.shows(record);
         } catch (RuntimeException schemaUnknown) {
             return true; // The page repeats the test, and handles the failure.
         }
