@@ -112,6 +112,7 @@ nav:
           - guides/schema-registry.md
           - Share groups: guides/share-groups.md
           - Dead letters: guides/dead-letters.md
+          - Schedules: guides/schedules.md
           - guides/migration.md
   - Operations:
       - Set up:

@@ -12,10 +12,11 @@ import { movePartitions, progressOf } from './moves.js';
 import { may, mayCreateTopics, mayOn, mayProduce } from './permissions.js';
 import { produce } from './produce.js';
 import { records } from './records.js';
+import { schedules } from './schedules.js';
 import { streams } from './streams.js';
 import { keeps } from './topics.js';
 
-const TABS = [['records', 'Records'], ['streams', 'Streams'], ['consumers', 'Consumers'], ['partitions', 'Partitions'], ['configuration', 'Configuration']];
+const TABS = [['records', 'Records'], ['streams', 'Streams'], ['schedules', 'Schedules'], ['consumers', 'Consumers'], ['partitions', 'Partitions'], ['configuration', 'Configuration']];
 
 /** How long a node caches the figures of partitions, as in PartitionStats. */
 const CACHE_MS = 1_000;
@@ -46,13 +47,13 @@ export async function topic(page, id, tab = 'records') {
 
   const acts = [
     mayProduce(known) && ['Write a file', () => importFile(id, known, () => wrote())],
-    mayOn(known, 'alter') && !known.internal && !known.streams && !known.view && ['Add partitions', addPartitions],
+    mayOn(known, 'alter') && !known.internal && !known.streams && !known.view && !known.schedules && ['Add partitions', addPartitions],
     may('alter') && ['Move partitions', () => movePartitions(known, () => load({ fresh: true }))],
     mayCreateTopics() && mayOn(known, 'describe-configs') && ['Copy the topic', () => (location.hash = `#/topics?copy=${name(id)}`)],
     mayOn(known, 'delete') && !known.internal && !known.view && ['Delete all records', purge],
     mayOn(known, 'delete') && !known.internal && ['Delete the topic', remove, 'bad'],
   ].filter(Boolean);
-  const hasTab = { streams: Boolean(known.streams) && mayOn(known, 'read'), configuration: mayOn(known, 'describe-configs') };
+  const hasTab = { streams: Boolean(known.streams) && mayOn(known, 'read'), schedules: Boolean(known.schedules) && mayOn(known, 'read'), configuration: mayOn(known, 'describe-configs') };
   put(page.main,
     h('div', { class: 'toolbar' }, h('h1', { class: 'mono' }, id), facts, h('span', { class: 'grow' }),
       mayProduce(known) && button('Produce', { name: 'send', kind: 'primary', title: 'c', 'data-key': 'c', onclick: () => produce(id, known.partitions, {}, () => wrote()) }),
@@ -84,6 +85,7 @@ export async function topic(page, id, tab = 'records') {
   look();
   if (tab === 'partitions') partitions();
   else if (tab === 'streams') streams(page, content, id);
+  else if (tab === 'schedules') schedules(page, content, id, mayProduce(known));
   else if (tab === 'consumers') consumers(page, content, id, mayOn(known, 'read'));
   else if (tab === 'configuration') put(content, configTable(page, `topics/${name(id)}/configs`, { canSet: () => mayOn(known, 'alter-configs') }));
   else wrote = records(page, content, id, () => known, load, () => (hasDatabaseRows = true)).wrote;

@@ -73,6 +73,7 @@ public record CommandLine(
             "views",
             "groups",
             "dead-letters",
+            "schedules",
             "schemas",
             "nodes",
             "scale",
@@ -105,6 +106,7 @@ public record CommandLine(
             case "produce" -> Produce.specs();
             case "consume" -> Consume.specs();
             case "dead-letters", "dead-letter", "dlq" -> DeadLetterCommands.specs();
+            case "schedules", "schedule" -> ScheduleCommands.specs();
             case "get" -> Get.specs();
             case "views", "view" ->
                 Stream.concat(Views.specs().stream(), ViewEdits.specs().stream())

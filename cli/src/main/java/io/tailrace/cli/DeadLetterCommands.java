@@ -213,7 +213,7 @@ final class DeadLetterCommands {
     }
 
     /** Returns text for one line of a terminal. Causes often quote the record, which may hold escape sequences. */
-    private static String cell(String text, int maxChars) {
+    static String cell(String text, int maxChars) {
         String line = UNPRINTABLE.matcher(text).replaceAll(" ");
         return line.codePointCount(0, line.length()) <= maxChars
                 ? line

@@ -62,11 +62,12 @@ final class Produce {
                 .filter(bytes -> bytes.length > 0)
                 .orElse(null);
         // Parse each header separately, because names may repeat.
-        this.headers = call.all("--header").stream()
+        Stream<Header> given = call.all("--header").stream()
                 .flatMap(header -> Invocation.pairs("--header", List.of(header)).entrySet().stream())
                 .map(header ->
-                        new RecordHeader(header.getKey(), header.getValue().getBytes(UTF_8)))
-                .toArray(Header[]::new);
+                        new RecordHeader(header.getKey(), header.getValue().getBytes(UTF_8)));
+        this.headers =
+                Stream.concat(given, ScheduleCommands.headers(call).stream()).toArray(Header[]::new);
     }
 
     static List<CommandSpec> specs() {
@@ -84,7 +85,9 @@ final class Produce {
                 "TOPIC [FILE]",
                 "Writes each line of a file or of standard input as a record. Ends when all are acknowledged. With --json, it"
                         + " reads records as consume --json prints them, or an array of them. With --import, it reads tables and any JSON.",
-                Stream.concat(options.stream(), Import.OPTIONS.stream()).toList(),
+                Stream.of(options, ScheduleCommands.PRODUCE_OPTIONS, Import.OPTIONS)
+                        .flatMap(List::stream)
+                        .toList(),
                 call -> new Produce(call).run()));
     }
 
@@ -93,6 +96,9 @@ final class Produce {
         String topic = call.word(0);
         try (InputStream in = new SendingInput(open());
                 Cluster cluster = Server.cluster(call)) {
+            if (!ScheduleCommands.headers(call).isEmpty()) {
+                ScheduleCommands.requireSchedulingTopic(cluster, topic);
+            }
             if (Import.isRequested(call)) {
                 return new Import(call, List.of(headers)).run(in, cluster);
             }

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.DisconnectException;
 
@@ -21,8 +22,15 @@ final class BrokerLock {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private long nowMs = System.currentTimeMillis();
+    private final Consumer<BrokerLock> afterStep;
+    private final long startMs = System.currentTimeMillis();
+    private long nowMs = startMs;
     private boolean isClosed;
+
+    /** @param afterStep runs with the lock after each outermost step */
+    BrokerLock(Consumer<BrokerLock> afterStep) {
+        this.afterStep = afterStep;
+    }
 
     interface Step<T> {
         T run() throws InterruptedException;
@@ -36,7 +44,11 @@ final class BrokerLock {
     <T> T locked(Step<T> step) {
         lock.lock();
         try {
-            return step.run();
+            T result = step.run();
+            if (lock.getHoldCount() == 1) {
+                afterStep.accept(this);
+            }
+            return result;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new DisconnectException("interrupted");
@@ -98,6 +110,10 @@ final class BrokerLock {
      */
     long nowMs() {
         return nowMs;
+    }
+
+    long startMs() {
+        return startMs;
     }
 
     void setNowMs(long nowMs) {

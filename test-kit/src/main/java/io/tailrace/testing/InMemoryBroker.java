@@ -57,8 +57,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InMemoryBroker implements AutoCloseable {
 
-    private final BrokerLock broker = new BrokerLock();
     private final MemoryTopics topics = new MemoryTopics();
+    private final BrokerLock broker = new BrokerLock(topics::deliverDue);
     private final Faults faults = new Faults();
     private final Apis apis = new Apis();
     private final List<TestMember> members = new CopyOnWriteArrayList<>();
@@ -120,7 +120,7 @@ public final class InMemoryBroker implements AutoCloseable {
      * @throws org.apache.kafka.common.errors.InvalidConfigurationException if a node would reject the settings
      */
     public void createTopic(String topic, int partitions, Map<String, String> settings) {
-        Outcome outcome = MemorySettings.check(topic, settings);
+        Outcome outcome = broker.locked(() -> topics.check(topic, settings));
         if (!outcome.isOk()) {
             throw outcome.error().exception(outcome.message());
         }
@@ -347,8 +347,9 @@ public final class InMemoryBroker implements AutoCloseable {
     }
 
     /**
-     * Advances the clock of groups and transactions, as if all clients were silent for this time. After 45 seconds,
-     * groups remove their members, which then rejoin. Transactions that exceed their timeout are aborted.
+     * Advances the clock of groups, transactions and schedules, as if all clients were silent for this time. After 45 seconds,
+     * groups remove their members, which then rejoin. Transactions that exceed their timeout are aborted. Scheduled records that
+     * become due are in their target when this method returns.
      */
     public void passTime(Duration time) {
         broker.change(() -> {

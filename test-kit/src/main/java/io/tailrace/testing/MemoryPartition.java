@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.testing;
 
+import io.tailrace.cluster.bus.Append;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.append.AppendPreparation;
@@ -20,10 +21,13 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /** One partition in memory. It validates batches, producers and transactions with the code of the real log. */
@@ -51,6 +55,28 @@ final class MemoryPartition {
     private long startOffset;
     private long endOffset;
 
+    /** Null unless the topic is a scheduling topic. */
+    private final @Nullable MemorySchedules schedules;
+
+    MemoryPartition(@Nullable MemorySchedules schedules) {
+        this.schedules = schedules;
+    }
+
+    void deliverDue(BrokerLock broker) {
+        if (schedules != null) {
+            schedules.deliverDue(this, broker);
+        }
+    }
+
+    /** Appends a record of the broker itself. Returns false if the topic rejects it. */
+    boolean appendOwn(ByteBuffer key, @Nullable ByteBuffer value, Header[] headers, long nowMs) {
+        MemoryRecords batch = MemoryRecords.withRecords(
+                Compression.NONE, new SimpleRecord(System.currentTimeMillis(), key, value, headers));
+        return append(batch.buffer(), AppendOrigin.COORDINATOR, TransactionTerms.NONE, nowMs)
+                        .error()
+                == Errors.NONE;
+    }
+
     TimestampType timestampType() {
         return config.records().timestampType();
     }
@@ -63,6 +89,11 @@ final class MemoryPartition {
     Appended append(ByteBuffer bytes, AppendOrigin origin, TransactionTerms terms, long nowMs) {
         ByteBuffer own = ByteBuffer.allocate(bytes.remaining());
         own.put(bytes.duplicate()).flip();
+        Append.Result invalid =
+                schedules != null && origin.isProducer() ? schedules.rejection(own, System.currentTimeMillis()) : null;
+        if (invalid != null) {
+            return Appended.rejected(invalid.error(), String.valueOf(invalid.message()));
+        }
         // Producers take their timestamps from the real clock, which the broker's time does not follow.
         PreparedAppend prepared =
                 preparation.prepare(own, new AppendTerms(config, origin, endOffset, 0, System.currentTimeMillis()));
@@ -89,6 +120,9 @@ final class MemoryPartition {
     private void append(RecordBatchView batch, long nowMs) {
         byLastOffset.put(batch.lastOffset(), batch.slice());
         endOffset = batch.nextOffset();
+        if (schedules != null) {
+            schedules.onAppended(batch.baseOffset(), nowMs);
+        }
         CompletedTransaction ended = producers.append(batch, nowMs);
         if (ended != null) {
             if (ended.aborted()) {
@@ -150,21 +184,25 @@ final class MemoryPartition {
 
     /** Returns the records that a read_committed consumer would get. */
     List<Record> committed() {
+        return committedFrom(0);
+    }
+
+    List<Record> committedFrom(long baseOffset) {
         List<Record> all = new ArrayList<>();
-        visit(record -> !all.add(record));
+        visit(baseOffset, record -> !all.add(record));
         return all;
     }
 
     /** Returns the first committed record with this timestamp or a later one, or null. */
     @Nullable
     Record firstSince(long timestamp) {
-        return visit(record -> record.timestamp() >= timestamp);
+        return visit(0, record -> record.timestamp() >= timestamp);
     }
 
     /** Returns the first committed record that passes the test, or null. */
-    private @Nullable Record visit(Predicate<Record> test) {
+    private @Nullable Record visit(long baseOffset, Predicate<Record> test) {
         long end = endFor(true);
-        for (ByteBuffer bytes : byLastOffset.values()) {
+        for (ByteBuffer bytes : byLastOffset.tailMap(baseOffset, true).values()) {
             RecordBatchView batch = new RecordBatchView().at(bytes, 0);
             if (batch.baseOffset() >= end) {
                 return null;

@@ -3,7 +3,9 @@ package io.tailrace.testing;
 
 import io.tailrace.cluster.access.AccessImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.LogConfig;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** The topics of one in-memory broker, with their records. */
@@ -57,13 +60,17 @@ final class MemoryTopics {
     }
 
     /** Creates a topic, or gives an existing one more partitions or other settings. */
-    TopicImage put(String name, int partitions, Map<String, String> configs) {
+    TopicImage put(String name, int partitions, Map<String, String> requested) {
+        Map<String, String> configs = ScheduleTopics.withDefaults(requested);
         TopicImage before = find(name);
         LogConfig config = MemorySettings.logConfig(configs);
         List<PartitionImage> all = new ArrayList<>();
         for (int index = 0; index < partitions; index++) {
             all.add(PartitionImage.created(index, List.of(BrokerLock.NODE_ID)));
-            logs.computeIfAbsent(new TopicPartition(name, index), added -> new MemoryPartition())
+            logs.computeIfAbsent(
+                            new TopicPartition(name, index),
+                            added -> new MemoryPartition(
+                                    ScheduleTopics.isEnabled(configs) ? new MemorySchedules(this, added) : null))
                     .configure(config);
         }
         // Ids are sequential, so that each run of a test gets the same ones.
@@ -73,6 +80,22 @@ final class MemoryTopics {
         topics.put(name, topic);
         replace(topics);
         return topic;
+    }
+
+    /** Checks the settings for a new or an existing topic. */
+    Outcome check(String name, Map<String, String> configs) {
+        TopicImage before = find(name);
+        return before != null && ScheduleTopics.isEnabled(before.configs()) != ScheduleTopics.isEnabled(configs)
+                ? Outcome.refused(Errors.INVALID_CONFIG, ScheduleTopics.ONLY_NEW_TOPICS)
+                : MemorySettings.check(name, ScheduleTopics.withDefaults(configs));
+    }
+
+    void deliverDue(BrokerLock broker) {
+        for (TopicImage topic : image.topics().values()) {
+            if (ScheduleTopics.isEnabled(topic.configs())) {
+                logs(topic.name()).forEach(log -> log.deliverDue(broker));
+            }
+        }
     }
 
     void delete(TopicImage topic) {

@@ -183,9 +183,7 @@ final class TopicHandlers {
         Errors error = topics.find(topic.name()) != null
                 ? Errors.TOPIC_ALREADY_EXISTS
                 : partitions == 0 || partitions < -1 ? Errors.INVALID_PARTITIONS : nameError(topic.name());
-        return error == Errors.NONE
-                ? MemorySettings.check(topic.name(), configs)
-                : Outcome.refused(error, error.message());
+        return error == Errors.NONE ? topics.check(topic.name(), configs) : Outcome.refused(error, error.message());
     }
 
     private IncrementalAlterConfigsResponseData alterConfigs(
@@ -221,7 +219,7 @@ final class TopicHandlers {
                 return Outcome.refused(Errors.INVALID_REQUEST, "the in-memory broker can only set or delete a value");
             }
         }
-        Outcome outcome = MemorySettings.check(topic.name(), configs);
+        Outcome outcome = topics.check(topic.name(), configs);
         if (outcome.isOk() && !isDryRun) {
             topics.put(topic.name(), topic.partitions().size(), configs);
         }

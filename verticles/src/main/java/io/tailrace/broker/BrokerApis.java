@@ -19,6 +19,7 @@ import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.api.config.HealthApi;
 import io.tailrace.broker.api.config.LogbackLevels;
 import io.tailrace.broker.api.config.OwnersApi;
+import io.tailrace.broker.api.config.SchedulesApi;
 import io.tailrace.broker.api.fetch.FetchApi;
 import io.tailrace.broker.api.fetch.FetchSessions;
 import io.tailrace.broker.api.fetch.ListOffsetsApi;
@@ -91,6 +92,7 @@ import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.NodeIdentity;
+import io.tailrace.broker.schedule.NodeSchedules;
 import io.tailrace.broker.share.ShareStates;
 import io.tailrace.broker.transaction.LocalMarkers;
 import io.tailrace.broker.transaction.TransactionCoordinators;
@@ -126,6 +128,7 @@ final class BrokerApis {
             RackTraffic racks,
             SchemaLookup schemas,
             HealthDeployment health,
+            NodeSchedules schedules,
             List<CommandConfigsApi.Resource> resources) {
         Authorizer authorizer =
                 audit.map(log -> log.watch(gatekeeper.authorizer())).orElseGet(gatekeeper::authorizer);
@@ -158,8 +161,9 @@ final class BrokerApis {
         apis.add(new GetTelemetrySubscriptionsApi(view));
         apis.add(new PushTelemetryApi(view, metrics.clients()));
         resources.forEach(resource -> apis.replaceAll(api -> CommandConfigsApi.around(api, resource, authorizer)));
-        apis.replaceAll(
-                api -> api.key() == ApiKeys.DESCRIBE_CONFIGS ? new HealthApi<>(api, health::answer, authorizer) : api);
+        apis.replaceAll(api -> api.key() == ApiKeys.DESCRIBE_CONFIGS
+                ? new HealthApi<>(new SchedulesApi<>(api, schedules::list, authorizer), health::answer, authorizer)
+                : api);
         apis.replaceAll(api -> api.key() == ApiKeys.DESCRIBE_CONFIGS || api.key() == ApiKeys.INCREMENTAL_ALTER_CONFIGS
                 ? new OwnersApi<>(api, view, metadata.controllerForClients(), metadata.properties(), authorizer)
                 : api);

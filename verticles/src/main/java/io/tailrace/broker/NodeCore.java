@@ -5,6 +5,7 @@ import io.tailrace.broker.access.Gatekeeper;
 import io.tailrace.broker.api.ApiCallVerticle;
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.config.RepairResource;
+import io.tailrace.broker.api.transaction.ProducerIds;
 import io.tailrace.broker.audit.AuditLog;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.RackTraffic;
@@ -20,6 +21,7 @@ import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinatorVerticle;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.metrics.NodeMetrics;
+import io.tailrace.broker.metrics.ScheduleMeters;
 import io.tailrace.broker.mirror.NodeMirror;
 import io.tailrace.broker.mirror.OwnCluster;
 import io.tailrace.broker.nodes.MemoryPlans;
@@ -41,6 +43,9 @@ import io.tailrace.broker.replication.ReplicaDependencies;
 import io.tailrace.broker.replication.ReplicaFetcherVerticle;
 import io.tailrace.broker.replication.ReplicaServerVerticle;
 import io.tailrace.broker.request.ApiRegistry;
+import io.tailrace.broker.schedule.NodeSchedules;
+import io.tailrace.broker.schedule.ScheduleDependencies;
+import io.tailrace.broker.sorted.Lanes;
 import io.tailrace.broker.sorted.NodeStores;
 import io.tailrace.broker.sorted.RocksEngine;
 import io.tailrace.broker.tiering.TieringStatus;
@@ -58,6 +63,7 @@ import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.schedule.ScheduleStore;
 import io.tailrace.cluster.store.StoreEngine;
 import io.tailrace.cluster.store.StoreUse;
 import io.tailrace.cluster.transaction.TransactionSettings;
@@ -120,6 +126,7 @@ public final class NodeCore {
     private final LogDirectories directories;
     private final Optional<AuditLog> audit;
     private final BackupDeployment backup;
+    private final NodeSchedules schedules;
     private final Lifecycle lifecycle = new Lifecycle();
     private final Promise<Throwable> broken = Promise.promise();
     private final List<PartitionLogVerticle> logs = new CopyOnWriteArrayList<>();
@@ -173,8 +180,9 @@ public final class NodeCore {
         this.schemas = RegistryDeployment.of(vertx, config, bus, metadata, calls);
         ClusterLogs allLogs =
                 new ClusterLogs(vertx, config.node().id(), bus, metadata.view(), calls, null, racks, false);
-        this.stores = newStores(allLogs, List.of(new ViewStore()));
+        this.stores = newStores(allLogs, List.of(new ViewStore(), new ScheduleStore()));
         this.views = newViews(allLogs);
+        this.schedules = newSchedules(allLogs);
         TieringStatus tieringStatus = new TieringStatus();
         this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes, tieringStatus);
         this.tiering = new TieringDeployment(
@@ -201,6 +209,26 @@ public final class NodeCore {
                 uses,
                 1 + WorkerLanes.count(memory));
         created.register(metrics.registry());
+        return created;
+    }
+
+    private NodeSchedules newSchedules(ClusterLogs allLogs) {
+        int nodeId = config.node().id();
+        ScheduleMeters meters = new ScheduleMeters(metrics.registry());
+        NodeSchedules created = new NodeSchedules(
+                vertx,
+                new Lanes(vertx, "tailrace-schedules", 2)::next,
+                new ScheduleDependencies(
+                        nodeId,
+                        bus,
+                        metadata.view(),
+                        this::logConfig,
+                        stores,
+                        allLogs::ask,
+                        new ProducerIds(metadata.controller(), metadata.view(), nodeId)::next,
+                        memory.account(MemoryUse.SCHEDULES),
+                        meters::delivered));
+        meters.watch(created::waiting);
         return created;
     }
 
@@ -231,6 +259,7 @@ public final class NodeCore {
         health.watch(backup::problems);
         health.watch(ProblemCode.STORE_FAILING, stores::problems);
         health.watch(views::problems);
+        health.watch(ProblemCode.SCHEDULES_STUCK, schedules::problems);
     }
 
     /** Returns the components in the order of their start. Each may use those before it. */
@@ -274,6 +303,7 @@ public final class NodeCore {
                 new Component("schema registry", this::startRegistry, schemas::stop),
                 new Component("stores", stores::start, stores::stop).uninterruptible(),
                 new Component("views", views::start, views::stop),
+                new Component("schedules", schedules::start, schedules::stop),
                 new Component("mirror", this::startMirror, this::stopMirror),
                 Component.verticle(
                                 "check of the voters",
@@ -521,6 +551,7 @@ public final class NodeCore {
                 racks,
                 schemas,
                 health,
+                schedules,
                 List.of(
                         Objects.requireNonNull(mirror),
                         backup,

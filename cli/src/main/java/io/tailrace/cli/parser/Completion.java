@@ -63,7 +63,7 @@ public final class Completion {
                   case $subject in
                 CASES  esac
                   case $subject in
-                    topics | produce | consume | dead-letters) names=topics ;;
+                    topics | produce | consume | dead-letters | schedules) names=topics ;;
                     groups | views | schemas | profiles) names=$subject ;;
                   esac
                   case $previous in
@@ -113,7 +113,7 @@ public final class Completion {
         }
         common.forEach(option -> script.append(fish("true", option)));
         for (String subjects :
-                List.of("topics produce consume dead-letters", "groups", "views", "schemas", "profiles")) {
+                List.of("topics produce consume dead-letters schedules", "groups", "views", "schemas", "profiles")) {
             script.append(
                     "complete -c tailrace -n '__fish_seen_subcommand_from %s' -a '(tailrace %s --names 2>/dev/null)'\n"
                             .formatted(subjects, subjects.replaceFirst(" .*", "")));

@@ -74,6 +74,7 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
      *     or NONE
      * @param facts the result of validating the records ahead of time, if there is only one batch; null if the shard
      *     must validate them
+     * @param watch the condition of an append that delivers schedules, or null
      */
     public record Part(
             PartitionKey partition,
@@ -81,26 +82,31 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
             ByteBuffer records,
             TransactionTerms terms,
             Errors earlierError,
-            @Nullable RecordFacts facts) {
+            @Nullable RecordFacts facts,
+            @Nullable KeyWatch watch) {
 
         public Part(PartitionKey partition, int leaderEpoch, ByteBuffer records) {
             this(partition, leaderEpoch, records, TransactionTerms.NONE);
         }
 
         public Part(PartitionKey partition, int leaderEpoch, ByteBuffer records, TransactionTerms terms) {
-            this(partition, leaderEpoch, records, terms, Errors.NONE, null);
+            this(partition, leaderEpoch, records, terms, Errors.NONE, null, null);
         }
 
         public Part with(TransactionTerms known) {
-            return new Part(partition, leaderEpoch, records, known, earlierError, facts);
+            return new Part(partition, leaderEpoch, records, known, earlierError, facts, watch);
         }
 
         public Part after(Errors error) {
-            return new Part(partition, leaderEpoch, records, terms, error, facts);
+            return new Part(partition, leaderEpoch, records, terms, error, facts, watch);
         }
 
         public Part read(RecordFacts found) {
-            return new Part(partition, leaderEpoch, records, terms, earlierError, found);
+            return new Part(partition, leaderEpoch, records, terms, earlierError, found, watch);
+        }
+
+        public Part with(KeyWatch condition) {
+            return new Part(partition, leaderEpoch, records, terms, earlierError, facts, condition);
         }
     }
 

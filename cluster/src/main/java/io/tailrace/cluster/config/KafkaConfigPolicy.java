@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,7 +51,7 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
     @Override
     public Outcome check(ConfigTarget target, Map<String, String> overrides) {
         return switch (target.kind()) {
-            case TOPIC -> checkTopic(new TreeMap<>(overrides));
+            case TOPIC -> checkTopic(target.name(), new TreeMap<>(overrides));
             case BROKER -> checkBroker(target.name().isEmpty(), new TreeMap<>(overrides));
             case GROUP -> checkGroup(new TreeMap<>(overrides));
             case CLIENT_METRICS -> checkClientMetrics(new TreeMap<>(overrides));
@@ -78,14 +79,29 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
         };
     }
 
-    private Outcome checkTopic(TreeMap<String, String> overrides) {
+    private Outcome checkTopic(String topic, TreeMap<String, String> overrides) {
         for (String name : overrides.keySet()) {
             if (TopicConfigs.SCHEMA.key(name).isEmpty()) {
                 return Outcome.refused(Errors.INVALID_CONFIG, "Unknown topic config name: " + name);
             }
         }
         Outcome values = checkValues(TopicConfigs.SCHEMA, overrides, Errors.INVALID_CONFIG);
+        if (values.isOk() && ScheduleTopics.isEnabled(overrides)) {
+            values = checkSchedules(topic, overrides);
+        }
         return values.isOk() ? checkTopicAsAWhole(overrides) : values;
+    }
+
+    private static Outcome checkSchedules(String topic, Map<String, String> overrides) {
+        if (SchemaSettings.KEY.validates(overrides) || SchemaSettings.VALUE.validates(overrides)) {
+            return Outcome.refused(
+                    Errors.INVALID_CONFIG,
+                    "A topic with " + ScheduleTopics.KEY
+                            + " validates schemas as its target does. Set the validation there.");
+        }
+        return ScheduleTopics.defect(topic, overrides)
+                .map(defect -> Outcome.refused(Errors.INVALID_CONFIG, defect))
+                .orElse(Outcome.ok());
     }
 
     private Outcome checkTopicAsAWhole(Map<String, String> overrides) {

@@ -20,6 +20,7 @@ import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.log.LogConfig;
@@ -234,9 +235,18 @@ public final class TopicConfigs {
                         "The places in the source, as partition:offset, at which a halted view continues.");
     }
 
+    private static ConfigSchema.Builder addScheduleKey(ConfigSchema.Builder keys) {
+        return keys.defineInternal(
+                ScheduleTopics.KEY,
+                STRING,
+                null,
+                null,
+                "The topic in which each record appears at the time that its header deliver-at or deliver-after gives. Only a new topic can get this setting.");
+    }
+
     private static ConfigSchema schema() {
         ConfigDef keys = NumberFormat.addTo(ValueFormat.addTo(SchemaSettings.addTo(TopicSettings.definition())));
-        return addStreamKeys(addViewKeys(addReplicaKeys(ConfigSchema.builder(keys))))
+        return addStreamKeys(addScheduleKey(addViewKeys(addReplicaKeys(ConfigSchema.builder(keys)))))
                 .define(
                         ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG,
                         BOOLEAN,

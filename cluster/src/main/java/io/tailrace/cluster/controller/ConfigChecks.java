@@ -12,11 +12,13 @@ import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.Recall;
 import io.tailrace.cluster.metadata.RemoteImage;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicKey;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -25,7 +27,10 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
 
     /** @param overrides all settings that the resource would have after the change */
     Outcome check(ConfigTarget target, Map<String, String> overrides, ClusterImage image) {
-        Outcome values = policy.check(target, overrides);
+        // This comes first, because the policy would ask for further settings that cannot help.
+        Outcome schedules =
+                target.kind() == ConfigTarget.Kind.TOPIC ? checkSchedules(target, overrides, image) : Outcome.ok();
+        Outcome values = schedules.isOk() ? policy.check(target, overrides) : schedules;
         if (!values.isOk() || target.kind() != ConfigTarget.Kind.TOPIC) {
             return values;
         }
@@ -52,6 +57,7 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
         if (!streams.isOk()) {
             return streams;
         }
+
         Outcome recall = checkRecall(target, overrides, image);
         if (!recall.isOk()) {
             return recall;
@@ -87,6 +93,25 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
             return refused(StreamTopics.KEY, "The topic " + topic.name() + " is internal.");
         }
         return Outcome.ok();
+    }
+
+    private static Outcome checkSchedules(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
+        Map<String, String> before = image.configs(topic);
+        if (Objects.equals(before.get(ScheduleTopics.KEY), overrides.get(ScheduleTopics.KEY))) {
+            return Outcome.ok();
+        }
+        if (!ReleaseLevel.isReachedByAll(ReleaseLevel.V0_7, image)) {
+            return Outcome.refused(Errors.INVALID_CONFIG, ScheduleTopics.KEY + " needs release 0.7.0 on all nodes.");
+        }
+        if (image.topic(topic.name()).isPresent()
+                && ScheduleTopics.isEnabled(before) != ScheduleTopics.isEnabled(overrides)) {
+            return Outcome.refused(Errors.INVALID_CONFIG, ScheduleTopics.ONLY_NEW_TOPICS);
+        }
+        return image.topic(ScheduleTopics.target(overrides))
+                .flatMap(ScheduleTopics::targetDefect)
+                .map(defect ->
+                        Outcome.refused(Errors.INVALID_CONFIG, ScheduleTopics.KEY + " is invalid: " + defect + "."))
+                .orElse(Outcome.ok());
     }
 
     private Outcome checkLateSyncs(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {

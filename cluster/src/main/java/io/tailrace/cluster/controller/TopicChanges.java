@@ -18,6 +18,7 @@ import io.tailrace.cluster.metadata.MetadataRecord.PartitionsAdded;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicDeleted;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.Owners;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -141,6 +142,12 @@ final class TopicChanges {
                     Errors.INVALID_PARTITIONS,
                     "Topic '" + topic.name() + "' has " + StreamTopics.KEY
                             + "=true; more partitions would separate its streams from their records.");
+        }
+        if (ScheduleTopics.isEnabled(topic.configs())) {
+            return Outcome.refused(
+                    Errors.INVALID_PARTITIONS,
+                    "Topic '" + topic.name() + "' has " + ScheduleTopics.KEY
+                            + "; with more partitions, cancellations would miss their schedules.");
         }
         int added = more.totalCount() - current;
         int factor = topic.partitions().get(0).replicas().size();

@@ -16,6 +16,7 @@ import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.MetadataRecord.TopicCreated;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.protocol.view.ViewDefinition;
 import java.util.ArrayList;
@@ -97,6 +98,7 @@ final class TopicCreation {
             return refused(topic, Errors.INVALID_PARTITIONS, "A view has one partition.");
         }
         ViewChecks.addDefaults(configs);
+        configs.putAll(ScheduleTopics.withDefaults(Map.copyOf(configs)));
         Outcome allowed = checks.check(ConfigTarget.topic(topic.name()), configs, draft.image());
         if (!allowed.isOk()) {
             return CreatedTopic.refused(topic.name(), allowed);
@@ -180,7 +182,9 @@ final class TopicCreation {
     }
 
     private Assignment placed(NewTopic topic, Uuid id, int replicasLeft, LeaderRacks racks, ClusterImage image) {
-        int usual = topic.configs().containsKey(ViewDefinition.SOURCE)
+        // With one partition, a cancellation meets its schedule whichever partitioner the two clients have.
+        int usual = topic.configs().containsKey(ScheduleTopics.KEY)
+                        || topic.configs().containsKey(ViewDefinition.SOURCE)
                 ? 1
                 : config.topics().partitions();
         int count = topic.partitions() == -1 ? usual : topic.partitions();

@@ -23,6 +23,7 @@ public enum MemoryUse {
     HTTP_BODIES(Kind.WORK, 512, Share.of(16).atLeast(16), "request bodies from 100 KB", "503 after 10 s"),
     STREAM_WRITES(Kind.WORK, 512, Share.of(32).within(8, 64), "writes to durable streams", "429 after 45 s"),
     STREAM_REPLIES(Kind.WORK, 512, Share.of(16).within(8, 64), "unsent messages of streams", "they are read again"),
+    SCHEDULES(Kind.WORK, 1024, Share.of(16), "scheduled records that are being delivered", "partitions take turns"),
     TABLE_READS(Kind.WORK, 512, Share.of(32), "new records that tables have yet to apply", "they are read again"),
     VIEWS(Kind.WORK, 512, Share.of(16), "changes that views have yet to write", "they take smaller steps"),
     KEY_SEARCHES(Kind.WORK, 512, Share.of(16), "searches for the rows of tables", "they take smaller steps"),

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
 import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
+import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.BrokerRegistered;
 import io.tailrace.cluster.metadata.ControllerReply.FeaturesUpdated;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
+import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.ControllerRequest.Downgrade;
 import io.tailrace.cluster.metadata.ControllerRequest.FeatureUpdate;
@@ -16,11 +18,13 @@ import io.tailrace.cluster.metadata.ControllerRequest.UpdateFeatures;
 import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.NodeHealth;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.protocol.view.ViewDefinition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
@@ -128,5 +132,19 @@ class ReleaseLevelTest {
         var request = new BrokerHeartbeat(
                 node, harness.broker(node).epoch(), harness.published().version(), false, false, features);
         return ((HeartbeatTaken) harness.ask(request)).outcome();
+    }
+
+    @Test
+    void refusesASchedulingTopicWhileANodeHasThePreviousRelease() {
+        assertThat(createSchedulingTopic().message()).isEqualTo("schedule.target needs release 0.7.0 on all nodes.");
+        register(2, OF_0_7);
+        assertThat(createSchedulingTopic().isOk()).isTrue();
+    }
+
+    private Outcome createSchedulingTopic() {
+        var topic = new ControllerRequest.NewTopic(
+                "timers", 1, 1, new TreeMap<>(), Map.of(ScheduleTopics.KEY, Optional.of("orders")));
+        ControllerReply reply = harness.ask(new ControllerRequest.CreateTopics(List.of(topic), false));
+        return ((ControllerReply.TopicsCreated) reply).topics().getFirst().outcome();
     }
 }

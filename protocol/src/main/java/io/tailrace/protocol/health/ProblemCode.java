@@ -100,6 +100,10 @@ public enum ProblemCode {
             WARNING,
             "These rows are missing from the view.",
             "Run tailrace views describe VIEW for the last such record, and write the rows again."),
+    SCHEDULES_STUCK(
+            WARNING,
+            "Records that are due wait in their scheduling topic; none is lost.",
+            "Correct the cause that is named. Run tailrace schedules TOPIC for the records."),
     OVERLOADED(WARNING, "Producers are slowed down.", "Add the resource that is named, or send less."),
     CLIENTS_REFUSED(
             WARNING,

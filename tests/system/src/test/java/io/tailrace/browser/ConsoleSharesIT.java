@@ -5,6 +5,7 @@ import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.client.Schedules;
 import io.tailrace.support.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page of a share group: the members' locked records, and dead letters that are sent again. */
+/** The page of a share group: the members' locked records, and dead letters that are sent again. Also the schedules of its topic. */
 @Timeout(300)
 @Tag("browser")
 final class ConsoleSharesIT {
@@ -69,8 +70,25 @@ final class ConsoleSharesIT {
             }
             reset(browser);
             forgetOffsets(browser);
+            cancelSchedule(node, browser);
             assertThat(browser.complaints()).isEmpty();
         }
+    }
+
+    private static void cancelSchedule(BrokerFixture node, Chromium browser) {
+        node.topic("reminders", 2, "schedule.target", "mails");
+        node.produce(
+                3,
+                i -> Schedules.after(
+                        Duration.ofDays(1 + i),
+                        new ProducerRecord<>("reminders", 1, i == 0 ? "\0" : "mira-" + i, "{\"number\":" + i + "}")));
+        browser.open(node.web() + "#/topics/reminders/schedules");
+        browser.until("the schedules", () -> browser.shows("3 records wait"));
+        browser.picture("schedules");
+        assertThat(browser.barriers()).isEmpty();
+        browser.find("[aria-label='Cancel base64:AA==']").click();
+        browser.named("button", "Do not deliver").click();
+        browser.until("that one is gone", () -> browser.shows("2 records wait"));
     }
 
     private static void reset(Chromium browser) {

@@ -9,7 +9,9 @@ import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ShareCall;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.KeyedResult;
 import io.tailrace.gateway.log.LogShards;
@@ -17,6 +19,7 @@ import io.tailrace.gateway.log.WantedKeys;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /** The log for the gateway. Records of pages pass the same schema validation as those of Kafka producers. */
@@ -30,10 +33,7 @@ public record ValidatedLogs(LogShards logs, MetadataView metadata, SchemaValidat
 
     @Override
     public List<Future<Append.Reply>> appendAll(Uuid topicId, List<Append> appends) {
-        return metadata.image()
-                        .topic(topicId)
-                        .filter(SchemaValidation::appliesTo)
-                        .isPresent()
+        return destination(topicId).filter(SchemaValidation::appliesTo).isPresent()
                 ? LogShards.super.appendAll(topicId, appends)
                 : logs.appendAll(topicId, appends);
     }
@@ -43,8 +43,13 @@ public record ValidatedLogs(LogShards logs, MetadataView metadata, SchemaValidat
         return logs.readKeys(partition, read, keys);
     }
 
+    private Optional<TopicImage> destination(Uuid topicId) {
+        ClusterImage image = metadata.image();
+        return image.topic(topicId).map(topic -> ScheduleTopics.destination(topic, image));
+    }
+
     private Future<Append.Reply> append(PartitionKey partition, Append append) {
-        TopicImage topic = metadata.image().topic(partition.topicId()).orElse(null);
+        TopicImage topic = destination(partition.topicId()).orElse(null);
         if (topic == null) {
             return logs.ask(partition, append);
         }

@@ -14,6 +14,7 @@ import io.tailrace.cli.CommandLine;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.TlsEngines;
 import io.vertx.core.Vertx;
 import java.io.ByteArrayOutputStream;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -168,6 +170,26 @@ class AccessIT {
         assertThat(command("SASL_SSL", "topics")).contains("add --tls");
         assertThat(command("SASL_SSL", "topics --tls")).contains("is not trusted by this machine");
         assertThat(command("PLAINTEXT", "topics --tls")).contains("leave out --tls");
+    }
+
+    @Test
+    void namingATargetNeedsWriteOnItAndListingSchedulesNeedsRead() throws Exception {
+        Function<String, String> carol =
+                typed -> command("SASL_PLAINTEXT", typed + " --login carol:cabbage -X sasl.mechanism=PLAIN");
+        for (AclOperation operation : List.of(AclOperation.CREATE, AclOperation.WRITE, AclOperation.ALTER_CONFIGS)) {
+            allow("carol", ResourceType.TOPIC, PatternType.PREFIXED, "timed-", operation);
+        }
+        assertThat(carol.apply("topics create timed-a --config schedule.target=salaries"))
+                .startsWith("1 ")
+                .contains("WRITE");
+        assertThat(carol.apply("topics create timed-a --config schedule.target=timed-b"))
+                .startsWith("0 ");
+        assertThat(carol.apply("topics alter timed-a --config schedule.target=salaries"))
+                .startsWith("1 ")
+                .contains("WRITE");
+        assertThat(carol.apply("schedules timed-a")).startsWith("1 ").containsIgnoringCase("authoriz");
+        allow("carol", ResourceType.TOPIC, PatternType.PREFIXED, "timed-", AclOperation.READ);
+        Eventually.eventually(() -> assertThat(carol.apply("schedules timed-a")).contains("0 records wait"));
     }
 
     /** Returns the exit code and output of a command. */

@@ -121,6 +121,8 @@ final class ReplacedLeaderIT {
             Map.entry("PATCH /v1/admin/views/:view", "404 .*"),
             Map.entry("DELETE /v1/admin/views/:view", "404 .*"),
             Map.entry("POST /v1/admin/views/:view/skip", "404 .*"),
+            Map.entry("GET /v1/admin/topics/:topic/schedules", "400 .*not a scheduling topic.*"),
+            Map.entry("HEAD /v1/admin/topics/:topic/schedules", "400 "),
             // These need no leader.
             Map.entry("HEAD /v1/topics/:topic/records", "200 "),
             Map.entry("POST /v1/tokens", "200 .*"),

@@ -84,6 +84,7 @@ final class DependencyRulesTest {
             "group",
             "transaction",
             "outbox",
+            "schedule",
             "share",
             "api",
             "api.produce",

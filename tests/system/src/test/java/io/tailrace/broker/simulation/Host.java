@@ -27,6 +27,7 @@ final class Host {
     private final long clockSkewMs;
     private long clockStepMs;
     final SimStores stores = new SimStores();
+    private long lastStepAtMs = -1;
     private SimNode node;
     private boolean isRetired;
     private boolean mayFail;
@@ -99,6 +100,16 @@ final class Host {
         return clockSkewMs + (cluster.plan.scenario().kind() == Scenario.Kind.UNSEEN_CLOCK_STEPS ? 0 : clockStepMs);
     }
 
+    /** Returns a time that this host's wall clock has not passed since a moment of the simulation. */
+    long latestClockMs(long sinceMs) {
+        return cluster.scheduler.wallClockMs()
+                + (lastStepAtMs < sinceMs ? clockAheadMs() : clockSkewMs + Plan.CLOCK_STEP_MS);
+    }
+
+    long clockSkewMs() {
+        return clockSkewMs;
+    }
+
     boolean hasSteppedClock() {
         return clockStepMs != 0;
     }
@@ -106,6 +117,7 @@ final class Host {
     /** Sets how far the machine's wall clock is ahead, also for later processes. */
     void setClockStep(long aheadMs) {
         clockStepMs = aheadMs;
+        lastStepAtMs = cluster.scheduler.nowMs();
     }
 
     /** Starts the node, unless it is up. */

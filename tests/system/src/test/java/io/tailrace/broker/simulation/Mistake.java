@@ -56,6 +56,10 @@ public enum Mistake {
     UNSAVED_ABORTED_TRANSACTION,
     /** A coordinator gives the error of a fenced producer to all waiting requests. */
     FENCING_ERROR_FOR_ALL,
+    /** The new leader of a scheduling topic ignores its predecessor's intent. */
+    FORGOTTEN_INTENT,
+    /** The tombstone of a delivered schedule also deletes a newer record of its key. */
+    UNCONDITIONAL_TOMBSTONE,
     /** A leader answers from its cache of streams without a proof. */
     STREAM_WITHOUT_PROOF,
     /** A leader asks the coordinator about a transaction without a proof, and passes its error on. */

@@ -21,6 +21,7 @@ import static io.tailrace.broker.simulation.SimFault.SLOW_DISK;
 import static io.tailrace.broker.simulation.SimFault.STORE_OUTAGE;
 
 import io.tailrace.cluster.metadata.LeaderRacks;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.log.TopicSettings;
 import java.util.ArrayList;
@@ -70,6 +71,12 @@ record Plan(
 
     /** The topic of the durable streams. */
     static final String STREAMS = "streams";
+
+    /** The scheduling topic. */
+    static final String TIMERS = "timers";
+
+    /** The target of {@link #TIMERS}. */
+    static final String DUE = "due";
 
     static final int PARTITIONS = 3;
     static final int COORDINATOR_PARTITIONS = 2;
@@ -163,6 +170,16 @@ record Plan(
             // Frequent steps and slow syncs, so that steps meet waiting requests and followers that are behind.
             case CLOCK_STEPS, UNSEEN_CLOCK_STEPS ->
                 plain.with(CLOCK_STEP).with(new Pace(2, 300, 60, 100_000_000, 500_000));
+            // Slow syncs, so that faults and new records meet deliveries that are under way.
+            case SCHEDULES ->
+                plain.withoutFeatures()
+                        .with(
+                                KILL,
+                                PARTITION,
+                                CLOCK_STEP,
+                                List.of(POWER_CUT, PAUSE, SimFault.RESTART, REASSIGNMENT)
+                                        .get(random.nextInt(4)))
+                        .with(new Pace(2, 2_000, 400, 20_000_000, 500_000));
             case HANGING_STORE -> plain.with(Feature.TIERING).with(new Sizes(100_000, 3, Sizes.PLAIN.localRetention));
             case LOST_MAJORITY ->
                 plain.withNodes(5, random).with(Feature.DURABLE_STREAMS).with(Feature.SHARE_GROUPS);
@@ -333,6 +350,9 @@ record Plan(
             return List.of(EVENTS, BULK, EXPIRING, PLAIN);
         }
         List<String> topics = new ArrayList<>(List.of(EVENTS, BULK, EXPIRING));
+        if (scenario.kind() == Scenario.Kind.SCHEDULES) {
+            topics.addAll(List.of(DUE, TIMERS));
+        }
         if (has(Feature.COMPACTION)) {
             topics.add(TABLE);
         }
@@ -353,7 +373,7 @@ record Plan(
                 settings.put("retention.bytes", Integer.toString(SMALL_SEGMENT_BYTES));
                 settings.put("retention.ms", Long.toString(RETENTION_MS));
             }
-            case TABLE -> {
+            case TABLE, TIMERS -> {
                 settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(SMALL_SEGMENT_BYTES));
                 settings.put("cleanup.policy", "compact");
                 settings.put("delete.retention.ms", Long.toString(DELETE_RETENTION_MS));
@@ -365,6 +385,9 @@ record Plan(
                     settings.put("flush.messages", Long.toString(Long.MAX_VALUE));
                 }
             }
+        }
+        if (topic.equals(TIMERS)) {
+            settings.put(ScheduleTopics.KEY, DUE);
         }
         if (has(Feature.RACKS) && has(Feature.LEADER_RACKS)) {
             settings.put(LeaderRacks.KEY, "rack-" + rackOf(2));
@@ -378,7 +401,7 @@ record Plan(
     }
 
     static List<TopicPartition> partitions(String topic) {
-        return IntStream.range(0, Set.of(EVENTS, BULK, PLAIN).contains(topic) ? PARTITIONS : 1)
+        return IntStream.range(0, Set.of(EVENTS, BULK, PLAIN, DUE).contains(topic) ? PARTITIONS : 1)
                 .mapToObj(index -> new TopicPartition(topic, index))
                 .toList();
     }

@@ -35,6 +35,7 @@ import io.tailrace.cluster.replication.ReplicaRoles;
 import io.tailrace.cluster.replication.ReplicaSet;
 import io.tailrace.cluster.replication.ReplicaWindow;
 import io.tailrace.cluster.replication.ReplicaWindows;
+import io.tailrace.cluster.schedule.Intent;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.protocol.record.IntactBatches;
@@ -89,6 +90,16 @@ public final class PlantedMistakes {
     @Alters(value = "PartitionImage.isInDoubt", in = "LogComparisons")
     public static boolean isInDoubt(boolean isInDoubt) {
         return isInDoubt && planted != Mistake.LEADERSHIP_WITH_A_LOST_LOG;
+    }
+
+    @Alters("ScheduleStore.intent")
+    public static Intent intent(Intent saved) {
+        return planted == Mistake.FORGOTTEN_INTENT ? null : saved;
+    }
+
+    @Alters(value = "KeyWatch.readOffset", in = "ScheduledWrites")
+    public static long readOffset(long offset) {
+        return planted == Mistake.UNCONDITIONAL_TOMBSTONE ? Long.MAX_VALUE : offset;
     }
 
     @Alters("ComparedLogs.endsInUnknownEpoch")

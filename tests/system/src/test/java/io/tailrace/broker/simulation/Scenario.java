@@ -56,6 +56,8 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         CRASHES_AT_NEW_EPOCHS,
         /** The remote store of tiered topics hangs. There is no other fault. */
         HANGING_STORE,
+        /** Clients schedule, replace and cancel records while nodes die, pause and lose each other, and clocks step. */
+        SCHEDULES,
         /** Wall clocks step. There is no other fault. */
         CLOCK_STEPS,
         /** The control run for {@link #CLOCK_STEPS}: the same events, but the nodes see no step. */
@@ -122,6 +124,8 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
                     COORDINATOR_WITHOUT_PROOF,
                     SHARE_WITHOUT_PROOF,
                     EPOCH_END_WITHOUT_PROOF -> new Scenario(Kind.REPLACED_LEADER, seed, 0, mistake);
+            case FORGOTTEN_INTENT, UNCONDITIONAL_TOMBSTONE ->
+                new Scenario(Kind.SCHEDULES, seed, mistake == Mistake.FORGOTTEN_INTENT ? 20_000 : 3_000, mistake);
             case LEADERSHIP_WITH_A_LOST_LOG -> new Scenario(Kind.EMPTY_LEADER, seed, 0, mistake);
             case TRUSTED_EPOCH_AFTER_A_GAP -> new Scenario(Kind.HIDDEN_EPOCH_START, seed, 0, mistake);
             case FENCING_ERROR_FOR_ALL -> new Scenario(Kind.FENCED_MARKERS, seed, 5_000, mistake);

@@ -99,6 +99,17 @@ class SimulationTest {
         assertThat(report.violations()).as(() -> describe(report)).isEmpty();
     }
 
+    @Test
+    @Tag("cluster")
+    void noScheduleIsEarlyLostOrDoubled() {
+        for (long seed : TestOptions.seeds(2).toArray()) {
+            Report report = SIMULATOR.run(new Scenario(Scenario.Kind.SCHEDULES, seed, 30_000, Mistake.NONE), directory);
+
+            assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+            assertThat(report.counts()).containsKeys(ScheduleWriter.DELIVERIES, ScheduleWriter.CANCELLATIONS);
+        }
+    }
+
     static Stream<Scenario> hiccups() {
         return TestOptions.seeds(2).boxed().flatMap(seed -> Scenario.HICCUPS.stream()
                 .map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));

@@ -60,6 +60,9 @@ final class Workload {
             }
         }
         activities.add(new KeyedWriter(this, new Client(cluster), Plan.EXPIRING));
+        if (cluster.plan.topics().contains(Plan.TIMERS)) {
+            activities.add(new ScheduleWriter(this, cluster));
+        }
         activities.forEach(activity -> clients.add(activity.run()));
         clients.add(new GroupMember(this, new Client(cluster)).run());
         clients.add(new GroupMember(this, new Client(cluster)).run());

@@ -2,6 +2,7 @@
 package io.tailrace.broker.api;
 
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.protocol.view.ViewDefinition;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,8 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 public record SettingRights(Permissions sender) {
 
     /** The configs that name another topic, and the permission that the sender needs on it. */
-    private static final Map<String, AclOperation> ON_NAMED_TOPIC = Map.of(ViewDefinition.SOURCE, AclOperation.READ);
+    private static final Map<String, AclOperation> ON_NAMED_TOPIC =
+            Map.of(ViewDefinition.SOURCE, AclOperation.READ, ScheduleTopics.KEY, AclOperation.WRITE);
 
     /** Changing one of these is like changing an ACL. */
     private static final List<String> GRANTS = List.of(ViewDefinition.CLAIM, ViewDefinition.GROUP);

@@ -16,6 +16,7 @@ import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.Recall;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.BackupProtocol;
 import java.io.IOException;
@@ -75,6 +76,12 @@ record TopicRestore(BackupDependencies services, FolderCache folders, Deadlines 
         checkLag(point.catalog(), old, isPartial).ifPresent(warnings::add);
         Map<String, String> settings = new TreeMap<>(ImportState.ofUsers(old.configs()));
         settings.remove(Recall.KEY); // it keeps all segments on the nodes, where the topic may not fit
+        if (!name.equals(topic)
+                && settings.remove(ScheduleTopics.KEY) != null
+                && !request.settings().containsKey(ScheduleTopics.KEY)) {
+            warnings.add(name + " will not deliver its schedules, because it is a copy. To deliver them, add --config "
+                    + ScheduleTopics.KEY + "=TOPIC.");
+        }
         settings.putAll(request.settings());
         ControllerRequest.NewTopic wanted = newTopic(request, old, settings, live);
         submit(new ControllerRequest.CreateTopics(List.of(wanted), true));

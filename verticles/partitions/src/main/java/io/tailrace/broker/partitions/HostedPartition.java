@@ -9,6 +9,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.Coverage;
@@ -44,6 +45,9 @@ final class HostedPartition implements Coverage.Placement {
     private TopicImage topic;
 
     private @Nullable RemoteLog remote;
+
+    private final boolean hasSchedules;
+    private @Nullable ScheduledWrites scheduledWrites;
 
     /** The start of the leader's local log in its last response. Set only for a follower of a tiered partition. */
     private long leaderStartOffset;
@@ -116,6 +120,7 @@ final class HostedPartition implements Coverage.Placement {
         this.mirrored = ImportState.follows(topic);
         this.hasStreams = StreamTopics.isEnabled(topic.configs());
         this.isView = ViewDefinition.isView(topic.configs());
+        this.hasSchedules = ScheduleTopics.isEnabled(topic.configs());
         this.nodeId = nodeId;
         this.corruption = recopying ? Corruption.RECOPYING : Corruption.NONE;
         // Only committed records are deleted, but removed segments may have held others.
@@ -261,6 +266,9 @@ final class HostedPartition implements Coverage.Placement {
         topic = image;
         mirrored = ImportState.follows(image);
         hasStreams = StreamTopics.isEnabled(image.configs());
+        if (scheduledWrites != null && image().leader() != nodeId) {
+            scheduledWrites = null;
+        }
     }
 
     /** Returns true if this replica has led, or has been in a leader's ISR, since it was opened. */
@@ -279,6 +287,15 @@ final class HostedPartition implements Coverage.Placement {
 
     boolean isView() {
         return isView;
+    }
+
+    /** Returns null unless this is a partition of a scheduling topic. */
+    @Nullable
+    ScheduledWrites scheduledWrites() {
+        if (hasSchedules && scheduledWrites == null) {
+            scheduledWrites = new ScheduledWrites();
+        }
+        return scheduledWrites;
     }
 
     /** Returns true if the partition mirrors another cluster; see {@link MirroredLogs}. */

@@ -12,6 +12,7 @@ import io.tailrace.cluster.metadata.OffsetFloors;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.FollowerEvent;
 import io.tailrace.cluster.replication.LeaderEvent;
@@ -214,6 +215,11 @@ final class HostedPartitions {
                 config.minInSyncReplicas(),
                 config.uncleanElection(),
                 image.brokers().size());
+    }
+
+    /** Returns the configuration of a scheduling topic's target, or its own while the target is missing. */
+    LogConfig targetConfig(TopicImage topic) {
+        return configs.of(roles.image(), ScheduleTopics.destination(topic, roles.image()));
     }
 
     /** Returns the partition's leader epoch in the image, or -1. */

@@ -89,7 +89,7 @@ final class LeaderHost {
     }
 
     void onAppend(Call<?> call, Append request, long deadlineMs, HostedPartitions partitions, long nowMs) {
-        PendingAppend pending = new PendingAppend(call, request, deadlineMs);
+        PendingAppend pending = new PendingAppend(call, request, deadlineMs, partitions);
         List<Append.Part> parts = request.parts();
         for (int i = 0; i < parts.size(); i++) {
             Append.Part part = parts.get(i);
@@ -219,9 +219,9 @@ final class LeaderHost {
                 refuse(ticket, Append.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER), nowMs);
                 return;
             }
-            Append.Result overtaking = origin == AppendOrigin.CLIENT ? order.check(partition, part, nowMs) : null;
-            if (overtaking != null) {
-                refuse(ticket, overtaking, nowMs);
+            Append.Result invalid = check(ticket, part, origin, nowMs);
+            if (invalid != null) {
+                refuse(ticket, invalid, nowMs);
                 return;
             }
             result = partition
@@ -241,6 +241,10 @@ final class LeaderHost {
             case AppendResult.Appended appended -> {
                 touched.add(partition, bytes);
                 meters.appended(bytes);
+                ScheduledWrites schedules = partition.scheduledWrites();
+                if (schedules != null) {
+                    schedules.onAppended(part, appended.endOffset());
+                }
                 windows.appended(partition.leader(), appended.baseOffset(), appended.endOffset(), bytes, nowMs);
                 if (origin == AppendOrigin.CLIENT) {
                     order.accepted(part);
@@ -260,6 +264,17 @@ final class LeaderHost {
             case AppendResult.Rejected rejected ->
                 refuse(ticket, order.explain(part, rejected(rejected, partition.startOffset()), nowMs), nowMs);
         }
+    }
+
+    /** Runs the checks that need the loaded log. Returns null if the batch may be appended. */
+    private Append.@Nullable Result check(Ticket ticket, Append.Part part, AppendOrigin origin, long nowMs) {
+        HostedPartition partition = ticket.partition;
+        Append.Result overtaking = origin == AppendOrigin.CLIENT ? order.check(partition, part, nowMs) : null;
+        ScheduledWrites schedules = partition.scheduledWrites();
+        return overtaking != null || schedules == null
+                ? overtaking
+                : schedules.rejection(
+                        partition, part, origin, ticket.append.partitions.targetConfig(partition.topic()), nowMs);
     }
 
     /** Lets followers read the batch from the producer's request, unless the topic may have recompressed it. */
@@ -341,6 +356,7 @@ final class LeaderHost {
 
         private final Call<?> call;
         private final Append request;
+        private final HostedPartitions partitions;
         private final long deadlineMs;
         private final Append.Result[] results;
 
@@ -361,7 +377,8 @@ final class LeaderHost {
          */
         private boolean waiting;
 
-        PendingAppend(Call<?> call, Append request, long deadlineMs) {
+        PendingAppend(Call<?> call, Append request, long deadlineMs, HostedPartitions partitions) {
+            this.partitions = partitions;
             this.deadlineMs = deadlineMs;
             this.call = call;
             this.request = request;

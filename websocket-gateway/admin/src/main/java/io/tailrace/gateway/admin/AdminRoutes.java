@@ -92,6 +92,7 @@ public final class AdminRoutes {
         add("POST", "topics/{topic}/partitions", topicOperations::addPartitions);
         add("DELETE", "topics/{topic}/records", topicOperations::deleteRecords);
         add("GET", "topics/{topic}/groups", consumers::list);
+        add("GET", "topics/{topic}/schedules", new ScheduleRoutes(deps.nodeId(), deps.metadata(), apis)::list);
         add("POST", "topics/{topic}/reassignments", moves::alter);
         add("GET", "topics/{topic}/configs", topicConfigs::describe);
         add("PATCH", "topics/{topic}/configs", topicConfigs::alter);

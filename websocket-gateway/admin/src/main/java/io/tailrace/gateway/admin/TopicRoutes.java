@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.RemoteLog;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -143,6 +144,7 @@ final class TopicRoutes {
                     .put("set", topic.configs().size())
                     .put("view", ViewDefinition.isView(topic.configs()))
                     .put("streams", StreamTopics.isEnabled(topic.configs()))
+                    .put("schedules", ScheduleTopics.isEnabled(topic.configs()))
                     .put("partitionList", partitions);
         });
         return described.compose(

@@ -88,6 +88,7 @@ public final class Assets {
             "reset.js",
             "rows.js",
             "save.js",
+            "schedules.js",
             "search.js",
             "settings-store.js",
             "settings.js",

@@ -15,6 +15,7 @@ import io.tailrace.cluster.bus.CancelAppends;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.metadata.TopicKey;
 import io.tailrace.protocol.ClientRack;
@@ -250,7 +251,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
             ByteBuffer batches = records.buffer();
             Errors error = batchError(context.apiVersion(), batches);
             if (error == Errors.NONE) {
-                NamedSchemas named = NamedSchemas.ifDemanded(topic);
+                NamedSchemas named = NamedSchemas.ifDemanded(ScheduleTopics.destination(topic, metadata.image()));
                 boolean isTrusted = named == null && !TopicKey.RECORDS_CHECK.of(topic.configs());
                 split.add(PartitionKey.of(topic, partition.index()), batches, answer, named, isTrusted);
             } else {

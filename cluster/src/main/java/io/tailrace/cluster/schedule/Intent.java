@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.schedule;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A leader's record in a scheduling topic that says which schedules it is about to deliver, and where. It covers those
+ * that still wait, were written below {@code readOffset}, and do not sort after {@code lastDueMs} and
+ * {@code lastOffset}. So later records can only remove schedules from it.
+ *
+ * @param target a name, because a restore or a mirror changes the topic's id
+ * @param targetPartitions the number of partitions among which the schedules were divided
+ */
+public record Intent(
+        String target, int targetPartitions, long readOffset, long lastDueMs, long lastOffset, List<Batch> batches) {
+    public static final String KEY = "__schedule.intent";
+
+    /** The sizes of the record without its batches, and of each batch, at most. */
+    static final int BASE_BYTES = 400;
+
+    static final int BATCH_BYTES = 64;
+
+    private static final ByteBuffer KEY_BYTES = ByteBuffer.wrap(KEY.getBytes(UTF_8));
+    private static final String VERSION = "1";
+    private static final int FIELDS = 6;
+
+    /** The identity of the batch for one partition of the target, and an offset at or below its own. */
+    public record Batch(int partition, long fromOffset, long producerId, int sequence) {}
+
+    static boolean isKey(ByteBuffer key) {
+        return KEY_BYTES.equals(key);
+    }
+
+    public Intent with(List<Batch> others) {
+        return new Intent(target, targetPartitions, readOffset, lastDueMs, lastOffset, others);
+    }
+
+    /** Encodes this as text, because consumers of the scheduling topic see it. */
+    public byte[] encode() {
+        StringBuilder text = new StringBuilder(VERSION + " " + target + " " + targetPartitions + " " + readOffset + " "
+                + lastDueMs + " " + lastOffset);
+        batches.forEach(
+                it -> text.append(" " + it.partition + ":" + it.fromOffset + ":" + it.producerId + ":" + it.sequence));
+        return text.toString().getBytes(UTF_8);
+    }
+
+    /** @throws IllegalArgumentException if the record is malformed, or of a later release */
+    static Intent decode(byte[] value) {
+        String[] fields = new String(value, UTF_8).split(" ", -1);
+        if (fields.length < FIELDS || !fields[0].equals(VERSION)) {
+            throw unknownFormat();
+        }
+        List<Batch> batches = new ArrayList<>();
+        for (int i = FIELDS; i < fields.length; i++) {
+            String[] it = fields[i].split(":", -1);
+            if (it.length != 4) {
+                throw unknownFormat();
+            }
+            batches.add(new Batch(
+                    Integer.parseInt(it[0]), Long.parseLong(it[1]), Long.parseLong(it[2]), Integer.parseInt(it[3])));
+        }
+        return new Intent(
+                fields[1],
+                Integer.parseInt(fields[2]),
+                Long.parseLong(fields[3]),
+                Long.parseLong(fields[4]),
+                Long.parseLong(fields[5]),
+                batches);
+    }
+
+    private static IllegalArgumentException unknownFormat() {
+        return new IllegalArgumentException("the record " + KEY + " has an unknown format");
+    }
+}

@@ -1,0 +1,383 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schedule;
+
+import io.tailrace.broker.outbox.Outbox;
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.LeaderClaim;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImportState;
+import io.tailrace.cluster.metadata.ScheduleTopics;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.schedule.Intent;
+import io.tailrace.cluster.schedule.Round;
+import io.tailrace.cluster.schedule.ScheduleStore;
+import io.tailrace.cluster.schedule.Waiting;
+import io.tailrace.cluster.store.StoreReader;
+import io.tailrace.cluster.store.StoreSnapshot;
+import io.tailrace.log.LogConfig;
+import io.tailrace.protocol.schedule.ScheduleListing;
+import io.tailrace.protocol.time.SteadyClock;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Delivers the due records of one partition during one leader epoch, through an {@link Outbox}.
+ *
+ * <p>A round saves an {@link Intent}, and writes those of its schedules that still wait. Their tombstones are saved with
+ * the next intent. After any failure, the deliverer forgets what it knows, and recovers from the log as a new leader does.
+ *
+ * <p>Confined to a worker context, except for {@link #stop}, {@link #waiting} and {@link #problem}.
+ */
+final class Deliverer {
+    private static final Logger LOG = LoggerFactory.getLogger(Deliverer.class);
+    private static final Backoff BACKOFF = new Backoff(50, 2_000);
+
+    /** A step of the wall clock is noticed after this time. */
+    private static final long CLOCK_CHECK_MS = 1_000;
+
+    private static final long IDLE_WAIT_MS = 60_000;
+    private static final long MEMORY_WAIT_MS = 20;
+    private static final long STUCK_MS = 10_000;
+
+    /** No claim fences this leader's own write, so one without a result may arrive until its request has expired. */
+    private static final long DOUBT_MS = 60_000;
+
+    private final Context context;
+    private final ScheduleDependencies deps;
+    private final PartitionKey partition;
+    private final ScheduleLog log;
+    private final Outbox outbox;
+
+    /** The schedules that are in the target, and have no tombstone yet. */
+    private final List<Waiting> delivered = new ArrayList<>();
+
+    private boolean hasIntent;
+    private long doubtUntilMs;
+    private long chargedBytes;
+    private int failures;
+    private @Nullable Settings settings;
+
+    private volatile double waiting = Double.NaN;
+    private volatile long stuckAtMs = SteadyClock.nowMs() + STUCK_MS;
+    private volatile String failure = "";
+
+    private record Settings(
+            long imageVersion, TopicImage target, Round.Route route, LogConfig own, LogConfig ofTarget) {}
+
+    Deliverer(Context context, ScheduleDependencies deps, LeaderClaim claim) {
+        this.context = context;
+        this.deps = deps;
+        this.partition = claim.partition();
+        this.log = new ScheduleLog(context, deps, claim);
+        this.outbox = new Outbox(context, deps.log(), deps.producerIds(), claim);
+    }
+
+    void start() {
+        run(() -> log.catchUp().compose(current -> recover()));
+    }
+
+    void stop() {
+        log.close();
+    }
+
+    private void run(Supplier<Future<?>> step) {
+        Future.succeededFuture().compose(now -> step.get().mapEmpty()).onComplete(result -> {
+            if (log.isClosed()) {
+                charge(0);
+            } else if (result.succeeded()) {
+                context.runOnContext(next -> run(this::step));
+            } else {
+                onFailure(result.cause());
+            }
+        });
+    }
+
+    private void onFailure(Throwable cause) {
+        LOG.debug("{}: cannot deliver schedules, retrying", partition.topicPartition(), cause);
+        failure = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
+        delivered.clear();
+        outbox.reset();
+        charge(0);
+        context.owner().setTimer(BACKOFF.delayMs(failures++), timer -> start());
+    }
+
+    /** @param idleMs how long the deliverer may now rest */
+    private void onProgress(long idleMs) {
+        failures = 0;
+        stuckAtMs = SteadyClock.nowMs() + idleMs + STUCK_MS;
+        failure = "";
+    }
+
+    private Future<?> step() {
+        if (hasIntent) {
+            // Whatever keeps the next round from starting must not delay the tombstones of the last.
+            return Future.succeededFuture()
+                    .compose(now -> plan())
+                    .transform(next -> next.succeeded() && next.result().isPresent()
+                            ? deliver(next.result().get())
+                            : save(null, List.of()).compose(saved -> yieldMemory()));
+        }
+        return plan().compose(next -> next.isPresent() ? deliver(next.get()) : rest());
+    }
+
+    /** @param found the partitions that already have their batch */
+    private record Plan(Round round, TopicImage target, Intent intent, Set<Integer> found) {}
+
+    private Future<Optional<Plan>> plan() {
+        long wallMs = System.currentTimeMillis();
+        try (StoreSnapshot store = log.snapshot()) {
+            if (nextDueMs(store) > wallMs || deps.memory().isOverLimit()) {
+                return Future.succeededFuture(Optional.empty());
+            }
+            Settings now = settings();
+            Round round = Round.ofDue(store, now.route, delivered, now.own, now.ofTarget, wallMs);
+            if (round.all().isEmpty()) {
+                return Future.succeededFuture(Optional.empty());
+            }
+            charge(chargedBytes + round.heapBytes());
+            return Future.join(round.partitions().stream()
+                            .map(to -> outbox.reserve(PartitionKey.of(now.target, to))
+                                    .map(slot -> new Intent.Batch(
+                                            to, slot.fromOffset(), slot.producerId(), slot.sequence())))
+                            .toList())
+                    .map(slots -> Optional.of(new Plan(round, now.target, round.intent(slots.list()), Set.of())));
+        }
+    }
+
+    /** If the memory is used up, the partitions that wait for it come first. */
+    private Future<Void> yieldMemory() {
+        boolean isContended = deps.memory().isOverLimit();
+        charge(0);
+        return isContended ? context.owner().timer(MEMORY_WAIT_MS) : Future.succeededFuture();
+    }
+
+    private Future<Void> rest() {
+        charge(0);
+        try (StoreSnapshot store = log.snapshot()) {
+            long dueMs = nextDueMs(store);
+            long waitMs = IDLE_WAIT_MS;
+            if (dueMs != Long.MAX_VALUE) {
+                settings(); // reports a misspelt target before the first record is due
+                waitMs = Math.clamp(dueMs - System.currentTimeMillis(), 1, CLOCK_CHECK_MS);
+            }
+            if (waitMs == 1 && deps.memory().isOverLimit()) {
+                failure = "other partitions use the memory for deliveries";
+                return context.owner().timer(MEMORY_WAIT_MS);
+            }
+            onProgress(waitMs);
+            return log.whenApplied(store.offset() + 1, waitMs)
+                    .andThen(woken -> onProgress(0))
+                    .mapEmpty();
+        }
+    }
+
+    /** Also updates the number of waiting records. */
+    private long nextDueMs(StoreReader store) {
+        waiting = (double) ScheduleStore.count(store);
+        return ScheduleStore.nextDueMs(store);
+    }
+
+    /** Completes the round of a saved intent, after a search for the batches that were written. */
+    private Future<Void> recover() {
+        Intent intent;
+        Round round;
+        try (StoreSnapshot store = log.snapshot()) {
+            nextDueMs(store);
+            intent = ScheduleStore.intent(store);
+            hasIntent = intent != null;
+            if (intent == null) {
+                return Future.succeededFuture();
+            }
+            if (deps.memory().isOverLimit()) {
+                return Future.failedFuture("other partitions use the memory for deliveries");
+            }
+            round = Round.of(
+                    store, intent, partition.partition(), own().partitions().size());
+        }
+        ClusterImage image = deps.metadata().image();
+        if (round.all().isEmpty()
+                || (image.topic(intent.target()).isEmpty() && !intent.target().equals(targetName()))) {
+            return Future.succeededFuture();
+        }
+        charge(round.heapBytes());
+        TopicImage target = target(image, intent.target());
+        Set<Integer> found = new HashSet<>();
+        List<Future<Intent.Batch>> searches = new ArrayList<>();
+        for (Intent.Batch batch : intent.batches()) {
+            if (round.partitions().contains(batch.partition())
+                    && batch.partition() < target.partitions().size()) {
+                Outbox.Slot slot = slot(target, batch);
+                searches.add(outbox.search(slot.target(), slot.fromOffset(), slot::holds)
+                        .map(result -> {
+                            if (result.isFound()) {
+                                found.add(batch.partition());
+                            }
+                            return new Intent.Batch(
+                                    batch.partition(), result.offset(), batch.producerId(), batch.sequence());
+                        }));
+            }
+        }
+        return Future.join(searches)
+                .compose(searched -> deliver(new Plan(round, target, round.intent(searched.list()), found)));
+    }
+
+    private Future<Void> deliver(Plan plan) {
+        return save(plan.intent, plan.round.all()).compose(saved -> {
+            charge(plan.round.heapBytes());
+            List<Intent.Batch> open = new ArrayList<>(plan.intent.batches());
+            List<Future<Void>> writes = new ArrayList<>();
+            List<List<Waiting>> current;
+            try (StoreSnapshot store = log.snapshot()) {
+                current = open.stream()
+                        .map(it -> ScheduleStore.stillWaiting(store, plan.round.batch(it.partition())))
+                        .toList();
+            }
+            for (int i = 0; i < current.size(); i++) {
+                Intent.Batch batch = plan.intent.batches().get(i);
+                writes.add(write(plan, batch, current.get(i), () -> open.remove(batch)));
+            }
+            return Future.join(writes).transform(all -> {
+                if (all.succeeded()) {
+                    onProgress(0);
+                    return Future.succeededFuture();
+                }
+                return save(open.isEmpty() ? null : plan.intent.with(open), List.of())
+                        .compose(partial -> Future.failedFuture(all.cause()));
+            });
+        });
+    }
+
+    /** @param onSettled called unless the target may have the batch without this leader's knowledge */
+    private Future<Void> write(Plan plan, Intent.Batch batch, List<Waiting> schedules, Runnable onSettled) {
+        if (schedules.isEmpty() || plan.found.contains(batch.partition())) {
+            delivered.addAll(schedules);
+            onSettled.run();
+            return Future.succeededFuture();
+        }
+        long wallMs = System.currentTimeMillis();
+        if (wallMs < schedules.getLast().dueMs() || !plan.intent.target().equals(targetName())) {
+            if (SteadyClock.nowMs() < doubtUntilMs) {
+                return Future.failedFuture(
+                        "the clock or the target has changed during a write, whose result is not known yet");
+            }
+            onSettled.run();
+            return Future.succeededFuture();
+        }
+        Outbox.Slot slot = slot(plan.target, batch);
+        return outbox.write(
+                        slot,
+                        schedules.stream().map(it -> it.deliveredAt(wallMs)).toList())
+                .otherwise(Append.Result.refused(Errors.REQUEST_TIMED_OUT))
+                .compose(result -> {
+                    Errors error = result.error();
+                    if (error == Errors.NONE || Outbox.isSlotLost(error) || Outbox.isTooLarge(error)) {
+                        onSettled.run();
+                    } else if (error.exception() instanceof RetriableException) {
+                        doubtUntilMs = SteadyClock.nowMs() + DOUBT_MS;
+                    }
+                    if (error != Errors.NONE) {
+                        return Future.failedFuture(
+                                "the target " + slot.target().topicPartition() + " rejects the records: "
+                                        + Objects.requireNonNullElse(result.message(), error.name()));
+                    }
+                    delivered.addAll(schedules);
+                    long acknowledgedMs = System.currentTimeMillis();
+                    schedules.forEach(it -> deps.onDelivered().accept(it.latenessMs(acknowledgedMs)));
+                    return Future.succeededFuture();
+                });
+    }
+
+    private Future<Void> save(@Nullable Intent intent, List<Waiting> next) {
+        return log.save(delivered, intent, next).map(saved -> {
+            delivered.clear();
+            hasIntent = intent != null;
+            return null;
+        });
+    }
+
+    private static Outbox.Slot slot(TopicImage target, Intent.Batch batch) {
+        return new Outbox.Slot(
+                PartitionKey.of(target, batch.partition()), batch.fromOffset(), batch.producerId(), batch.sequence());
+    }
+
+    private void charge(long bytes) {
+        deps.memory().add(bytes - chargedBytes);
+        chargedBytes = bytes;
+    }
+
+    private TopicImage own() {
+        return deps.metadata().image().topic(partition.topicId()).orElseThrow();
+    }
+
+    private String targetName() {
+        return ScheduleTopics.target(own().configs());
+    }
+
+    private Settings settings() {
+        ClusterImage image = deps.metadata().image();
+        if (settings == null || settings.imageVersion != image.version()) {
+            TopicImage target = target(image, targetName());
+            ScheduleTopics.targetDefect(target).ifPresent(defect -> {
+                throw new IllegalStateException(defect);
+            });
+            settings = new Settings(
+                    image.version(),
+                    target,
+                    new Round.Route(
+                            partition.partition(),
+                            own().partitions().size(),
+                            target.name(),
+                            target.partitions().size()),
+                    deps.configs().apply(own()),
+                    deps.configs().apply(target));
+        }
+        return settings;
+    }
+
+    private static TopicImage target(ClusterImage image, String name) {
+        TopicImage target = image.topic(name)
+                .orElseThrow(() -> new IllegalStateException("the target " + name + " does not exist"));
+        if (ImportState.follows(target)) {
+            throw new IllegalStateException("the target " + name + " is still being mirrored or restored");
+        }
+        return target;
+    }
+
+    Future<ScheduleListing> list(ScheduleListing.Query query) {
+        return log.readCurrent(store -> new ScheduleListing(
+                targetName(), ScheduleStore.count(store), problem().orElse(failure), ScheduleStore.list(store, query)));
+    }
+
+    /** Returns the number of waiting records, or NaN before the store is loaded. */
+    double waiting() {
+        return waiting;
+    }
+
+    Optional<String> problem() {
+        String cause = failure;
+        if (SteadyClock.nowMs() < stuckAtMs) {
+            return Optional.empty();
+        }
+        if (!cause.isEmpty()) {
+            return Optional.of(cause);
+        }
+        return Optional.of(
+                log.awaitsStore()
+                        ? "a transaction in the scheduling topic is open, or its store is behind"
+                        : "the replicas of the scheduling topic or of the target do not respond");
+    }
+}

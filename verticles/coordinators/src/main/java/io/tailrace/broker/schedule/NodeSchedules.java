@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schedule;
+
+import io.tailrace.cluster.bus.LeaderClaim;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImportState;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.ScheduleTopics;
+import io.tailrace.cluster.metadata.TopicDifference;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.schedule.ScheduleListing;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a {@link Deliverer} for each partition of a scheduling topic that this node leads.  Thread-safe. */
+public final class NodeSchedules {
+
+    private static final int MAX_PROBLEMS = 10;
+
+    private final Vertx vertx;
+    private final Supplier<Context> workers;
+    private final ScheduleDependencies deps;
+    private final Map<LeaderClaim, Deliverer> running = new ConcurrentHashMap<>();
+    private final Map<String, TopicImage> topics = new TreeMap<>();
+    private ClusterImage seen = ClusterImage.empty("");
+
+    /** Belongs to no verticle, so that a stop need not wait for the replies of other nodes. */
+    private @Nullable Context worker;
+
+    private boolean isStopped;
+
+    /** @param workers returns a worker context; it is called when this node first leads such a partition */
+    public NodeSchedules(Vertx vertx, Supplier<Context> workers, ScheduleDependencies deps) {
+        this.workers = workers;
+        this.vertx = vertx;
+        this.deps = deps;
+    }
+
+    public Future<?> start() {
+        deps.metadata().onChange(image -> onImage());
+        onImage();
+        return Future.succeededFuture();
+    }
+
+    public synchronized Future<?> stop() {
+        isStopped = true;
+        running.values().forEach(Deliverer::stop);
+        running.clear();
+        return Future.succeededFuture();
+    }
+
+    private synchronized void onImage() {
+        ClusterImage image = deps.metadata().image();
+        boolean hasChanged = false;
+        for (TopicDifference change : image.topicsSince(seen)) {
+            TopicImage before = change.before();
+            TopicImage now = change.now();
+            hasChanged |= before != null && topics.remove(before.name()) != null;
+            if (now != null && ScheduleTopics.isEnabled(now.configs()) && !ImportState.follows(now)) {
+                topics.put(now.name(), now);
+                hasChanged = true;
+            }
+        }
+        seen = image;
+        if (hasChanged && !isStopped) {
+            update();
+        }
+    }
+
+    private synchronized Context worker() {
+        if (worker == null) {
+            worker = workers.get();
+        }
+        return worker;
+    }
+
+    private void update() {
+        Set<LeaderClaim> claims = claims();
+        running.forEach((claim, deliverer) -> {
+            if (!claims.remove(claim)) {
+                deliverer.stop();
+                running.remove(claim);
+            }
+        });
+        for (LeaderClaim claim : claims) {
+            Deliverer deliverer = new Deliverer(worker(), deps, claim);
+            running.put(claim, deliverer);
+            worker().runOnContext(now -> deliverer.start());
+        }
+    }
+
+    private Set<LeaderClaim> claims() {
+        Set<LeaderClaim> claims = new LinkedHashSet<>();
+        for (TopicImage topic : topics.values()) {
+            for (PartitionImage partition : topic.partitions()) {
+                if (partition.leader() == deps.nodeId()) {
+                    claims.add(new LeaderClaim(PartitionKey.of(topic, partition.index()), partition.leaderEpoch()));
+                }
+            }
+        }
+        return claims;
+    }
+
+    /** Completes on the caller's context. A failure without a Kafka error means that the client should look for the leader again. */
+    public Future<ScheduleListing> list(ScheduleListing.Query query) {
+        ClusterImage image = deps.metadata().image();
+        TopicImage topic = image.topic(query.topic()).orElse(null);
+        if (topic == null
+                || query.partition() < 0
+                || query.partition() >= topic.partitions().size()) {
+            return Future.failedFuture(Errors.UNKNOWN_TOPIC_OR_PARTITION.exception());
+        }
+        if (!ScheduleTopics.isEnabled(topic.configs())) {
+            return Future.failedFuture(Errors.INVALID_REQUEST.exception(
+                    topic.name() + " is not a scheduling topic: it has no " + ScheduleTopics.KEY + "."));
+        }
+        if (ImportState.follows(topic)) {
+            return Future.failedFuture(Errors.INVALID_REQUEST.exception(
+                    topic.name() + " is still being mirrored or restored, and delivers nothing yet."));
+        }
+        Deliverer deliverer = running.get(new LeaderClaim(
+                PartitionKey.of(topic, query.partition()),
+                topic.partitions().get(query.partition()).leaderEpoch()));
+        if (deliverer == null) {
+            return Future.failedFuture(Errors.NOT_LEADER_OR_FOLLOWER.exception());
+        }
+        Promise<ScheduleListing> listing = Promise.promise();
+        worker().runOnContext(now -> deliverer.list(query).onComplete(listing));
+        return Future.fromCompletionStage(listing.future().toCompletionStage(), vertx.getOrCreateContext());
+    }
+
+    /** Returns the number of records that wait in the partitions that this node leads, or NaN while one is loading. */
+    public double waiting() {
+        return running.values().stream().mapToDouble(Deliverer::waiting).sum();
+    }
+
+    public List<String> problems() {
+        return running.entrySet().stream()
+                .flatMap(it -> it
+                        .getValue()
+                        .problem()
+                        .map(cause -> "the schedules of "
+                                + it.getKey().partition().topic() + " cannot be delivered: " + cause)
+                        .stream())
+                .distinct()
+                .sorted()
+                .limit(MAX_PROBLEMS)
+                .toList();
+    }
+}
