@@ -56,8 +56,8 @@ export function watch(client, { topic, json, expected, error }) {
   return () => {
     assert.equal(failure?.code, error, `${name} is ${table.state}: ${failure?.message}`);
     if (error) return;
+    assert.ok(table.state === 'live' && !table.partial, `${name} stays ${table.partial ? 'partial' : table.state}`);
     const actual = table.rows.map((it) => it.json.n).sort((a, b) => a - b);
     assert.deepEqual(actual, expected, `${name} shows [${actual}], but the log has [${expected}]`);
-    assert.ok(table.state === 'live' && !table.partial, `${name} is not current`);
   };
 }

@@ -36,6 +36,9 @@ async function work() {
   }
 }
 
+// Each page repeats the same warnings, which would bury the failures.
+console.warn = () => {};
+
 await fillArchive(backend);
 await Promise.all(Array.from({ length: MAX_CONCURRENT_SEEDS }, work));
 balancer.close();

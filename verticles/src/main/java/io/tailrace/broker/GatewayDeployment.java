@@ -8,6 +8,7 @@ import io.tailrace.broker.bus.RackTraffic;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
 import io.tailrace.broker.config.ListenerAddress;
+import io.tailrace.broker.gateway.LogConfigCache;
 import io.tailrace.broker.gateway.LookupCalls;
 import io.tailrace.broker.gateway.NodeReads;
 import io.tailrace.broker.gateway.StreamCalls;
@@ -18,7 +19,6 @@ import io.tailrace.broker.metrics.StreamMeters;
 import io.tailrace.broker.net.DescriptorReserve;
 import io.tailrace.broker.net.KafkaWebSockets;
 import io.tailrace.broker.nodes.NodeApis;
-import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.memory.MemoryUse;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -175,8 +175,7 @@ final class GatewayDeployment {
         revocations.keepCurrent();
         requiresLogin = door.access().requiresLogin();
         LogShards logs = new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry()));
-        Function<TopicImage, LogConfig> configs =
-                topic -> TopicConfigs.logConfig(peers.properties().layers(metadata.image()), topic.configs());
+        Function<TopicImage, LogConfig> configs = logConfigs(peers, metadata);
         DurableStreams streams = startStreams(
                 logs, configs, metadata, keys.atThisNode(), telling.gateway().durableStreams());
         TailReaders tails = new TailReaders(
@@ -378,5 +377,10 @@ final class GatewayDeployment {
                 return loop.drain();
             }
         };
+    }
+
+    private static Function<TopicImage, LogConfig> logConfigs(Peers peers, MetadataView metadata) {
+        LogConfigCache cache = new LogConfigCache();
+        return topic -> cache.get(peers.properties().layers(metadata.image()), topic.configs());
     }
 }

@@ -10,11 +10,14 @@ import io.tailrace.support.Command;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import io.tailrace.support.TestOptions;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -57,6 +60,8 @@ final class KeyedReadsIT {
                             .isLessThan(3));
                 }
 
+                followTables(cluster);
+
                 page.updatePositions();
                 cluster.kill(3);
                 for (int node : List.of(2, 1)) {
@@ -70,6 +75,49 @@ final class KeyedReadsIT {
                 assertThat(cluster.printed(2)).noneMatch(line -> line.contains("tailrace.reads"));
             }
         }
+    }
+
+    /** Each node loads and follows tables whose leaders are nodes 1 and 2, and resumes those of another node. */
+    private void followTables(ClusterProcesses cluster) throws Exception {
+        List<TableClient> tables = new ArrayList<>();
+        try {
+            Map<String, String> loaded = openEveryThirdOrder(cluster, 0);
+            for (int node = 1; node <= 3; node++) {
+                for (String keys : List.of("", "'keyPrefix':'o',")) {
+                    tables.add(new TableClient(
+                            socket(node), "'topic':'orders','filter':{" + keys + "'json':{'open':true}}"));
+                    assertThat(tables.getLast().awaitState("live")).isEqualTo(loaded);
+                }
+            }
+            Map<String, String> followed = openEveryThirdOrder(cluster, 1);
+            for (TableClient table : tables) {
+                table.awaitRows(followed);
+                table.close();
+            }
+            Map<String, String> missed = openEveryThirdOrder(cluster, 2);
+            for (int i = 0; i < tables.size(); i++) {
+                tables.get(i).resume(socket(1 + (i / 2 + 1) % 3));
+                assertThat(tables.get(i).awaitState("live")).isEqualTo(missed);
+            }
+        } finally {
+            tables.forEach(TableClient::close);
+        }
+    }
+
+    /** Closes or deletes the other orders, and returns the open ones. */
+    private static Map<String, String> openEveryThirdOrder(ClusterProcesses cluster, int shift) {
+        String[] values = {"{\"open\":true}", "{\"open\":false}", null};
+        cluster.clients().produce(KEYS, i -> new ProducerRecord<>("orders", "o" + i, values[(i + shift) % 3]));
+        return IntStream.range(0, KEYS)
+                .filter(i -> (i + shift) % 3 == 0)
+                .boxed()
+                .collect(Collectors.toMap(i -> "o" + i, i -> values[0]));
+    }
+
+    private Socket socket(int node) {
+        Socket socket = Socket.open(Http.CLIENT, URI.create("ws://localhost:" + ports[node] + "/v1/socket"));
+        TokenIssuer.send(socket, "{'type':'hello'}");
+        return socket;
     }
 
     private void start(ClusterProcesses cluster) throws Exception {
@@ -90,6 +138,7 @@ final class KeyedReadsIT {
         try (Admin admin = cluster.admin()) {
             cluster.eventually(() -> assertThat(admin.describeCluster().nodes().get(15, TimeUnit.SECONDS))
                     .hasSize(3));
+            StockClients.createTopics(admin, new NewTopic("orders", Map.of(0, List.of(1), 1, List.of(2))));
             StockClients.createTopics(
                     admin, new NewTopic("inbox", Map.of(0, List.of(1), 1, List.of(1), 2, List.of(2), 3, List.of(2))));
         }

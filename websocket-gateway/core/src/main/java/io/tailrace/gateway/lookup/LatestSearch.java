@@ -223,7 +223,9 @@ final class LatestSearch {
             int before = lastOffsets.size();
             lastOffsets.merge(text(key), record.offset(), Math::max);
             if (lastOffsets.size() > before) {
-                missingKeys.remove(key);
+                if (!missingKeys.isEmpty()) { // Even an empty set hashes the key.
+                    missingKeys.remove(key);
+                }
                 heapBytes += ENTRY_BYTES + record.keySize();
                 memory.add((long) ENTRY_BYTES + record.keySize());
             }
