@@ -83,10 +83,14 @@ final class Backfill {
 
     /** Returns the lowest offset at which this may still add a version. */
     long lowestPending() {
+        return lowestPending(offsets);
+    }
+
+    private long lowestPending(PackedOffsets unread) {
         if (table.ranges().of(kind).higherKey(loadingUpTo) != null) {
             return 0;
         }
-        return Math.min(from < until ? from : Long.MAX_VALUE, offsets.isEmpty() ? Long.MAX_VALUE : offsets.base());
+        return Math.min(from < until ? from : Long.MAX_VALUE, unread.isEmpty() ? Long.MAX_VALUE : unread.base());
     }
 
     /** Returns the next {@link FindLatest} or {@link Select}; null if there is none for now. */
@@ -173,8 +177,14 @@ final class Backfill {
     }
 
     void apply(Selected selected, long expiryMs) {
-        partition.add(selected, this::wants);
-        setOffsets(offsets.from(selected.next().offset()));
+        PackedOffsets unread = offsets.from(selected.next().offset());
+        long finalBelow = kind == KeyRanges.Kind.PREFIX
+                ? Math.min(
+                        lowestPending(unread),
+                        partition.backfill(KeyRanges.Kind.KEY).lowestPending())
+                : 0;
+        partition.add(selected, this::wants, finalBelow);
+        setOffsets(unread);
         note(selected.history(), selected.end(), expiryMs);
         partition.prune();
     }

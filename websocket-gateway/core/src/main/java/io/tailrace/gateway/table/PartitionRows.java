@@ -123,7 +123,7 @@ final class PartitionRows {
 
     /** Adds a record of a read at {@link #position}. {@link #advance} must follow. */
     void append(Record record) {
-        add(record, false, key -> table.ranges().covers(key, any -> true));
+        add(record, false, key -> table.ranges().covers(key, any -> true), 0);
     }
 
     /**
@@ -261,18 +261,42 @@ final class PartitionRows {
         }
     }
 
-    /** Adds the records of the wanted keys, unless the table has newer ones. */
-    void add(Selected read, Predicate<byte[]> isWanted) {
-        SelectedRecords.forEach(read.records(), (record, isValueOmitted) -> add(record, isValueOmitted, isWanted));
+    /**
+     * Adds the records of the wanted keys, unless the table has newer ones.
+     *
+     * @param finalBelow no later load adds a version below this offset
+     */
+    void add(Selected read, Predicate<byte[]> isWanted, long finalBelow) {
+        SelectedRecords.forEach(
+                read.records(), (record, isValueOmitted) -> add(record, isValueOmitted, isWanted, finalBelow));
     }
 
     /** The filter is applied here too, because a leader may send values that fail it. */
-    private void add(Record record, boolean isValueOmitted, Predicate<byte[]> isWanted) {
+    private void add(Record record, boolean isValueOmitted, Predicate<byte[]> isWanted, long finalBelow) {
         byte[] key = RowKeys.of(record.key());
-        Version known = record.offset() < position.offset() ? rows.get(key, partition) : null;
+        Version first = record.offset() < position.offset() ? rows.get(key) : null;
+        Version known = first == null ? null : rows.get(key, partition);
         if (record.offset() >= logStart && (known == null || known.offset < record.offset()) && isWanted.test(key)) {
-            add(new Version(partition, key, record, isValueOmitted || (record.hasValue() && !table.keeps(record))));
+            Version version =
+                    new Version(partition, key, record, isValueOmitted || (record.hasValue() && !table.keeps(record)));
+            if (first == null && version.offset < Math.min(finalBelow, position.offset()) && isSurplus(version)) {
+                history = history.incompleteBelow(version.offset + 1);
+                table.skip(version);
+            } else {
+                add(version);
+            }
         }
+    }
+
+    /** Returns true if {@link #prune} would soon forget the version of a new key. Most of a large topic so never enters the rows. */
+    private boolean isSurplus(Version version) {
+        if (!table.isFiltered() || version.hasValue() || version.key.length == 0) {
+            return false;
+        }
+        long maxBytes = table.maxUnmatchedBytes();
+        return prunableBytes + version.heapBytes() > maxBytes
+                && position.offset() - version.offset > maxBytes / version.heapBytes()
+                && table.checks().numberOf(version.key) == 0;
     }
 
     private void add(Version version) {

@@ -46,6 +46,7 @@ final class Table {
     private final Rows rows;
     private final KeyRanges ranges;
     private final ValueFilter values;
+    private final Pruning pruning;
     private final Checks checks;
     private final TypeCheck types;
     private final View watched;
@@ -69,7 +70,8 @@ final class Table {
         this.rows = new Rows(memory, this::onChange);
         this.ranges = new KeyRanges(rows);
         this.values = ValueFilter.of(source.kept);
-        this.checks = new Checks(rows, ranges, new Pruning(topicPartitions));
+        this.pruning = new Pruning(topicPartitions);
+        this.checks = new Checks(rows, ranges, pruning);
         this.types = new TypeCheck(source.kept);
         this.watched = source.kept.watched();
         this.fieldHashes = new FieldHashes(rows);
@@ -140,6 +142,18 @@ final class Table {
             for (Version version = rows.get(key); version != null; version = version.hidden) {
                 Objects.requireNonNull(partitions.get(version.partition)).markPrunable(version);
             }
+        }
+    }
+
+    /** Forgets a version without a value before the rows get it. They have no other version of its key. */
+    void skip(Version version) {
+        pruning.onForgotten(version);
+        noteNewKey(version.key);
+    }
+
+    private void noteNewKey(byte[] key) {
+        if (keySchemas.note(key)) {
+            changed.addAll(selections.values());
         }
     }
 
@@ -218,8 +232,8 @@ final class Table {
     }
 
     private void onChange(byte[] key, @Nullable Version before, @Nullable Version after) {
-        if (before == null && keySchemas.note(key)) {
-            changed.addAll(selections.values());
+        if (before == null) {
+            noteNewKey(key);
         }
         long number = ++changeCount;
         Consumer<Selection> apply = selection -> {
