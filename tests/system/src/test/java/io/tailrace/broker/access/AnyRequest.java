@@ -17,6 +17,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 /** Builds a request of any of Kafka's APIs from its schema. Each list has one element, and each name and id is that of one topic. */
 record AnyRequest(String topic, Uuid topicId, byte resourceType) {
 
+    /** The code of all three in a rule. */
+    private static final byte ALLOW_LITERAL_READ = 3;
+
     ApiMessage of(ApiKeys api, short version) {
         Struct body = (Struct) value("", api.messageType.requestSchemas()[version]);
         ByteBuffer bytes = ByteBuffer.allocate(body.sizeOf());
@@ -47,7 +50,10 @@ record AnyRequest(String topic, Uuid topicId, byte resourceType) {
             case "STRING" -> topic;
             case "UUID" -> topicId;
             case "BOOLEAN" -> false;
-            case "INT8" -> name.contains("resource_type") ? resourceType : (byte) 0;
+            case "INT8" ->
+                name.contains("resource_type")
+                        ? resourceType
+                        : name.matches("operation|permission_type|.*pattern_type.*") ? ALLOW_LITERAL_READ : (byte) 0;
             case "INT16" -> (short) number;
             case "INT32", "UINT16" -> number;
             case "INT64" -> (long) number;

@@ -5,11 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.NodeParts;
 import io.tailrace.broker.gateway.ShownTable;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.broker.gateway.TokenIssuer;
 import io.tailrace.broker.gateway.TokenRulesIT;
 import io.tailrace.broker.net.RawClient;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.gateway.wire.SharedRecords;
 import io.tailrace.schemas.registry.RegistryApi;
@@ -17,7 +20,6 @@ import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
-import java.io.EOFException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -61,6 +64,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jose4j.jwt.JwtClaims;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -383,7 +387,6 @@ final class ViewAccessIT {
                 for (byte type = Byte.MAX_VALUE; type > 0; type--) { // Commands ask for their own types of resources.
                     assertThat(ask(client, ApiKeys.DESCRIBE_CONFIGS, (short) 4, new AnyRequest(topic, id, type)))
                             .as("type %d", type)
-                            .isNotEmpty()
                             .doesNotContain(SECRETS)
                             .doesNotContain(OWN, "org_id");
                 }
@@ -391,14 +394,9 @@ final class ViewAccessIT {
         }
     }
 
-    /** Returns an empty text if the node closes the connection instead. */
     private static String ask(RawClient client, ApiKeys api, short version, AnyRequest any) throws IOException {
         client.send(api, version, 1, any.of(api, version));
-        try {
-            return UTF_8.decode(client.receive()).toString();
-        } catch (EOFException closed) {
-            return "";
-        }
+        return UTF_8.decode(client.receive()).toString();
     }
 
     private static <T extends ApiMessage> T call(RawClient client, int version, ApiMessage request, T response)
@@ -456,6 +454,28 @@ final class ViewAccessIT {
                             .statusCode())
                     .isEqualTo(403);
         }
+    }
+
+    @Test
+    void aClusterThatIsOpenWithoutRulesDoesNotOpenAViewWithAClaim() {
+        node.topic("without-rules", 1);
+        createView("only-claim", "without-rules");
+        ClusterImage image = NodeParts.image(node);
+        MetadataView metadata = new MetadataView() {
+            @Override
+            public ClusterImage image() {
+                return image;
+            }
+
+            @Override
+            public void onChange(Consumer<ClusterImage> listener) {}
+        };
+        AclAuthorizer open = new AclAuthorizer(metadata, Set.of(), true, "");
+
+        assertThat(List.of("without-rules", "only-claim"))
+                .filteredOn(topic -> open.allows(
+                        KafkaPrincipal.ANONYMOUS, "127.0.0.1", AclOperation.READ, ResourceType.TOPIC, topic))
+                .containsExactly("without-rules");
     }
 
     @Test

@@ -44,6 +44,9 @@ final class ViewMatches {
     private boolean isFillSlow;
     private boolean isCounted;
     private boolean reportsChanges;
+    private boolean hasMatched;
+    private boolean hasSampled;
+    private boolean wasMistyped;
 
     /** The last key that the running count includes; null before the first. */
     private byte @Nullable [] countedKey;
@@ -146,7 +149,30 @@ final class ViewMatches {
     }
 
     boolean test(@Nullable Record record) {
-        return record != null && record.hasValue() && view.shows(record);
+        boolean matches = record != null && record.hasValue() && view.shows(record);
+        hasMatched |= matches;
+        return matches;
+    }
+
+    /** Looks once whether a table is empty because an operand has another type than its column. */
+    void explainIfEmpty() {
+        if (!hasMatched && total == 0 && !hasSampled && !view.filter().fields().isEmpty()) {
+            hasSampled = true;
+            lookups.find(
+                    RowQuery.Kind.ALL,
+                    () -> RowQuery.of(RowQuery.Kind.ALL, ranges, Filter.ALL, FIRST_SAMPLES, Optional.empty()),
+                    found -> {
+                        View watched = view.watched();
+                        wasMistyped = found.rows().values().stream().noneMatch(row -> watched.shows(row.record()))
+                                && watched.typeWarning() != null;
+                        onProgress.run();
+                    });
+        }
+    }
+
+    /** Returns a mask of {@link Warning}s. */
+    int warnings() {
+        return Warning.TYPE.when(wasMistyped && !hasMatched && total == 0);
     }
 
     boolean covers(byte[] key) {

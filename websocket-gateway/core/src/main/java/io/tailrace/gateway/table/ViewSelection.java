@@ -47,8 +47,16 @@ final class ViewSelection {
     /** A key that a page must send, and the cursor if the page ends before that key. */
     private record Item(byte[] key, Cursor before) {}
 
-    /** The keys of a page, and the cursor after all of them. */
-    private record Plan(List<Item> items, Cursor end, boolean resets) {}
+    /**
+     * The keys of a page, and the cursor after all of them.
+     *
+     * @param round the reader's cursor; null in a snapshot or replay
+     */
+    private record Plan(List<Item> items, Cursor end, boolean resets, Cursor.@Nullable Round round) {
+        Plan(List<Item> items, Cursor end, boolean resets) {
+            this(items, end, resets, null);
+        }
+    }
 
     /** Rows from a look-up, which has also shown that the other {@code keys} have none. */
     private record Fetched(Map<byte[], Version> rows, Set<ByteBuffer> keys) {}
@@ -81,7 +89,8 @@ final class ViewSelection {
     }
 
     private Cursor.Status status() {
-        return new Cursor.Status(table.isPartial.getAsBoolean() || matches.isCounting(), matches.total(), 0);
+        return new Cursor.Status(
+                table.isPartial.getAsBoolean() || matches.isCounting(), matches.total(), matches.warnings());
     }
 
     /** Returns true if a reader at this cursor has nothing to get. */
@@ -176,12 +185,12 @@ final class ViewSelection {
             if (change.previous() <= from.since()) { // the key's first change in this round
                 Cursor before = new Cursor.Round(id, from.since(), change.number() - 1, end, status, null);
                 if (items.size() == limit.records()) {
-                    return new Plan(items, before, false);
+                    return new Plan(items, before, false, from);
                 }
                 items.add(new Item(Utils.toArray(change.key()), before));
             }
         }
-        return new Plan(items, Cursor.Round.finished(id, end, status), false);
+        return new Plan(items, Cursor.Round.finished(id, end, status), false, from);
     }
 
     private Plan planWindow(Cursor.@Nullable Snapshot from, Credit.Grant limit) {
@@ -349,12 +358,24 @@ final class ViewSelection {
         if (plan.resets) {
             out.reset();
         }
-        if (next instanceof Cursor.Round round && round.status().total() != Cursor.Status.NO_TOTAL) {
-            out.total(round.status().total());
+        if (next instanceof Cursor.Round round) {
+            writeStatus(plan.round, round.status(), out);
         }
         Position position = table.lookups.position();
         boolean hasToken = !query.hasLimit() && isCurrent(next) && position.leaderEpoch() != Position.NO_EPOCH;
         return Optional.of(new TablePage(out, next, hasToken ? token(position).text() : TableToken.NONE));
+    }
+
+    private void writeStatus(Cursor.@Nullable Round from, Cursor.Status status, RowsWriter out) {
+        if (status.total() != Cursor.Status.NO_TOTAL) {
+            out.total(status.total());
+        }
+        if (from == null || from.status().warnings() != status.warnings()) {
+            out.warnings(Warning.json(status.warnings()));
+        }
+        if (!status.isPartial()) {
+            matches.explainIfEmpty();
+        }
     }
 
     /** Returns false if the key's row is unknown. */

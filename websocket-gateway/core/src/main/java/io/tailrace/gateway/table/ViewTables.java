@@ -28,6 +28,9 @@ final class ViewTables {
 
     private static final long WATCH_MS = 500;
 
+    /** About ten times the usual size. */
+    private static final long LARGE_RANK_BYTES = 1_000;
+
     /** A view is followed for this many ticks after its last table, as a page that changes its filter opens another one. */
     private static final int IDLE_TICKS = 10;
 
@@ -91,8 +94,7 @@ final class ViewTables {
             reader.fail(ErrorCode.BAD_FRAME, defect);
             return;
         }
-        // The rest is for the open windows, which would otherwise end for the sake of a new one.
-        if (reader.query.hasLimit() && memory.windowBytes > memory.maxRowBytes / 8 * 7) {
+        if (reader.query.hasLimit() && !makeRoom(reader.query.limit())) {
             reader.fail(ErrorCode.UNAVAILABLE, GatewayMemory.FULL);
             return;
         }
@@ -106,6 +108,21 @@ final class ViewTables {
         }
         reader.join(feed.table);
         enforceLimits();
+    }
+
+    /**
+     * Returns true if a new window fits. The last eighth of the memory is for the growth of open ones. Far larger windows give way, so that
+     * a few clients cannot shut out all others.
+     */
+    private boolean makeRoom(int limit) {
+        while (limit > 0 && memory.windowBytes > memory.maxRowBytes / 8 * 7) {
+            ViewMatches largest = largestWindow();
+            if (largest.windowBytes() < Math.max(memory.maxRowBytes / 512, limit * LARGE_RANK_BYTES)) {
+                return false;
+            }
+            largest.fail(Matches.OVERFLOW);
+        }
+        return true;
     }
 
     /** A hidden column gets the same error as one that the source lacks. */
@@ -168,6 +185,13 @@ final class ViewTables {
         }
     }
 
+    private ViewMatches largestWindow() {
+        return selections()
+                .map(it -> it.matches)
+                .max(Comparator.comparingLong(ViewMatches::windowBytes))
+                .orElseThrow();
+    }
+
     private Stream<ViewSelection> selections() {
         return feeds.values().stream().flatMap(feed -> feed.table.selections().stream());
     }
@@ -181,11 +205,7 @@ final class ViewTables {
         reservation.resize(memory.usedBytes());
         while (memory.windowBytes > memory.maxRowBytes
                 || (memory.windowBytes > memory.maxPageBytes && gateway.isFarOverLimit())) {
-            selections()
-                    .map(it -> it.matches)
-                    .max(Comparator.comparingLong(ViewMatches::windowBytes))
-                    .orElseThrow()
-                    .fail(Matches.OVERFLOW);
+            largestWindow().fail(Matches.OVERFLOW);
             reservation.resize(memory.usedBytes());
         }
     }

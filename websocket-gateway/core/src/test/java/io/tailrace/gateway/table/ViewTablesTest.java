@@ -9,9 +9,11 @@ import io.tailrace.gateway.log.WorkerLanes;
 import io.tailrace.gateway.lookup.OnePartition;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.TableQuery;
 import io.tailrace.gateway.wire.Encoding;
+import io.tailrace.gateway.wire.Filters;
 import io.tailrace.log.LogConfig;
 import io.tailrace.protocol.view.ViewDefinition;
 import io.tailrace.support.Eventually;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -122,16 +125,43 @@ final class ViewTablesTest {
         small.await("live [A]");
     }
 
+    @Test
+    void aFullNodeRefusesALargeWindowButMakesRoomForASmallOne() {
+        List<String> keys =
+                IntStream.range(10, 54).mapToObj(id -> "k".repeat(1_000) + id).toList();
+        keys.forEach(key -> view.append(key, "{}"));
+        Page large = new Page(new TableQuery(List.of(), 100, false, false));
+        large.await("live [a, " + String.join(", ", keys) + "]");
+
+        new Page(new TableQuery(List.of(), 99, false, false)).await("unavailable");
+        new Page(new TableQuery(List.of(), 1, false, false)).await("live [a]");
+
+        large.await("too-large");
+    }
+
+    @Test
+    void anEmptyTableWarnsOfAnOperandOfAnotherTypeUntilARowMatches() {
+        Page page = new Page(TableQuery.ALL, Filters.parse("{\"json\":{\"n\":true}}"));
+        page.await("live [] type");
+        view.append("b", "{\"n\":true}");
+        page.await("live [b]");
+    }
+
     private final class Page implements PageReader.Listener {
         private static final Credit.Grant CREDIT = new Credit.Grant(1024, 1 << 16);
 
         private final Set<Object> keys = new TreeSet<>();
         private final PageReader reader;
+        private String warnings = "";
         private volatile String shown = "";
 
         Page(TableQuery query) {
-            reader =
-                    tables.open(OnePartition.KEY.topicId(), Partitions.ALL, View.all(Encoding.JSON_FRAME), query, this);
+            this(query, Filter.ALL);
+        }
+
+        Page(TableQuery query, Filter filter) {
+            reader = tables.open(
+                    OnePartition.KEY.topicId(), Partitions.ALL, new View(Encoding.JSON_FRAME, filter), query, this);
             reader.request(new PageReader.Bookmark(""), CREDIT);
         }
 
@@ -143,7 +173,12 @@ final class ViewTablesTest {
             }
             frame.getJsonArray("removed").forEach(keys::remove);
             frame.getJsonArray("rows").forEach(row -> keys.add(((JsonObject) row).getString("key")));
-            shown = frame.getString("state") + " " + keys;
+            if (frame.containsKey("warnings")) {
+                warnings = frame.getJsonArray("warnings").stream()
+                        .map(it -> " " + ((JsonObject) it).getString("code"))
+                        .collect(Collectors.joining());
+            }
+            shown = frame.getString("state") + " " + keys + warnings;
             reader.request(new PageReader.Bookmark(page), CREDIT);
         }
 
