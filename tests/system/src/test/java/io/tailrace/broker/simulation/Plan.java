@@ -24,6 +24,7 @@ import io.tailrace.cluster.metadata.LeaderRacks;
 import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.log.TopicSettings;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -77,6 +78,11 @@ record Plan(
 
     /** The target of {@link #TIMERS}. */
     static final String DUE = "due";
+
+    /** The source of {@link #VIEW}. */
+    static final String ROWS = "rows";
+
+    static final String VIEW = "view";
 
     static final int PARTITIONS = 3;
     static final int COORDINATOR_PARTITIONS = 2;
@@ -179,6 +185,23 @@ record Plan(
                                 CLOCK_STEP,
                                 List.of(POWER_CUT, PAUSE, SimFault.RESTART, REASSIGNMENT)
                                         .get(random.nextInt(4)))
+                        .with(new Pace(2, 2_000, 400, 20_000_000, 500_000));
+            // Slow syncs, so that faults meet batches that are under way.
+            case VIEWS ->
+                plain.withoutFeatures()
+                        .withNodes(MIN_NODES + random.nextInt(2), random)
+                        .with(
+                                KILL,
+                                PARTITION,
+                                POWER_CUT,
+                                List.of(
+                                                PAUSE,
+                                                REASSIGNMENT,
+                                                FULL_DISK,
+                                                CLOCK_STEP,
+                                                SimFault.LOST_DISK,
+                                                POWER_CUT_OF_ALL)
+                                        .get(random.nextInt(6)))
                         .with(new Pace(2, 2_000, 400, 20_000_000, 500_000));
             case HANGING_STORE -> plain.with(Feature.TIERING).with(new Sizes(100_000, 3, Sizes.PLAIN.localRetention));
             case LOST_MAJORITY ->
@@ -353,6 +376,9 @@ record Plan(
         if (scenario.kind() == Scenario.Kind.SCHEDULES) {
             topics.addAll(List.of(DUE, TIMERS));
         }
+        if (scenario.kind() == Scenario.Kind.VIEWS) {
+            topics.addAll(List.of(ROWS, VIEW));
+        }
         if (has(Feature.COMPACTION)) {
             topics.add(TABLE);
         }
@@ -368,6 +394,20 @@ record Plan(
         switch (topic) {
             case BULK -> settings.putAll(Map.of("segment.bytes", "1048576", "retention.bytes", "1048576"));
             case STREAMS -> settings.put(StreamTopics.KEY, "true");
+            case VIEW ->
+                settings.putAll(Map.of(
+                        ViewDefinition.SOURCE,
+                        ROWS,
+                        ViewDefinition.BY,
+                        "tenant",
+                        ViewDefinition.COLUMNS,
+                        "tenant,value",
+                        ViewDefinition.INDEXES,
+                        "value",
+                        "max.compaction.lag.ms",
+                        "2000",
+                        "delete.retention.ms",
+                        Long.toString(DELETE_RETENTION_MS)));
             case EXPIRING -> {
                 settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, Integer.toString(SMALL_SEGMENT_BYTES));
                 settings.put("retention.bytes", Integer.toString(SMALL_SEGMENT_BYTES));
@@ -401,7 +441,7 @@ record Plan(
     }
 
     static List<TopicPartition> partitions(String topic) {
-        return IntStream.range(0, Set.of(EVENTS, BULK, PLAIN, DUE).contains(topic) ? PARTITIONS : 1)
+        return IntStream.range(0, Set.of(EVENTS, BULK, PLAIN, DUE, ROWS).contains(topic) ? PARTITIONS : 1)
                 .mapToObj(index -> new TopicPartition(topic, index))
                 .toList();
     }

@@ -58,6 +58,8 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
         HANGING_STORE,
         /** Clients schedule, replace and cancel records while nodes die, pause and lose each other, and clocks step. */
         SCHEDULES,
+        /** Clients change the source of a view while nodes die, lose power and lose each other. */
+        VIEWS,
         /** Wall clocks step. There is no other fault. */
         CLOCK_STEPS,
         /** The control run for {@link #CLOCK_STEPS}: the same events, but the nodes see no step. */

@@ -79,7 +79,7 @@ public final class Simulation {
         start();
         Scenario scenario = cluster.plan.scenario();
         switch (scenario.kind()) {
-            case FAULTS, AIMED_FAULTS, SCHEDULES -> injectFaults(scenario.durationMs());
+            case FAULTS, AIMED_FAULTS, SCHEDULES, VIEWS -> injectFaults(scenario.durationMs());
             case OVERLOAD -> overload(scenario.durationMs());
             case DAMAGED_TAIL, LOST_LOGS, SLOW_PEERS -> damageTheLastToReturn(scenario);
             case EMPTY_LEADER -> new ReturningReplicas(cluster, operator, this::await).emptyTheLeader();

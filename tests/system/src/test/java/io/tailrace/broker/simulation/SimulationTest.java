@@ -110,6 +110,17 @@ class SimulationTest {
         }
     }
 
+    @Test
+    @Tag("cluster")
+    void aViewAndItsStoresEqualItsSource() {
+        for (long seed : TestOptions.seeds(2).toArray()) {
+            Report report = SIMULATOR.run(new Scenario(Scenario.Kind.VIEWS, seed, 30_000, Mistake.NONE), directory);
+
+            assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+            assertThat(report.counts()).containsKey(ViewWriter.ACTIVITY);
+        }
+    }
+
     static Stream<Scenario> hiccups() {
         return TestOptions.seeds(2).boxed().flatMap(seed -> Scenario.HICCUPS.stream()
                 .map(kind -> new Scenario(kind, seed, 0, Mistake.NONE)));

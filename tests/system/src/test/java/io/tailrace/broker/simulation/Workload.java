@@ -63,6 +63,9 @@ final class Workload {
         if (cluster.plan.topics().contains(Plan.TIMERS)) {
             activities.add(new ScheduleWriter(this, cluster));
         }
+        if (cluster.plan.topics().contains(Plan.VIEW)) {
+            activities.add(new ViewWriter(this, cluster));
+        }
         activities.forEach(activity -> clients.add(activity.run()));
         clients.add(new GroupMember(this, new Client(cluster)).run());
         clients.add(new GroupMember(this, new Client(cluster)).run());

@@ -59,6 +59,7 @@ class StoreFollowerTest {
     private final Vertx vertx = Vertx.vertx();
     private final Replica replica = new Replica();
     private NodeStores stores;
+    private LogConfig config = LogConfig.DEFAULT;
 
     @TempDir
     Path root;
@@ -160,7 +161,7 @@ class StoreFollowerTest {
         StoreEngine engine = new RocksEngine(new RealDisk(), root, 8 << 20, minFreeBytes);
         stores = new NodeStores(
                 vertx,
-                new NodeStores.Dependencies(1, replica, replica, engine, topic -> LogConfig.DEFAULT),
+                new NodeStores.Dependencies(1, replica, replica, engine, topic -> config),
                 List.of(new Keys("keys", format)),
                 1);
         stores.start().await();
@@ -212,6 +213,25 @@ class StoreFollowerTest {
         start(2, 0);
 
         assertThat(keys()).containsExactly("again");
+    }
+
+    @Test
+    void aWriteFromBeforeARestartIsPurgedAfterTheCompactionLag() throws Exception {
+        replica.log.put(0L, "old");
+        start(1, 0);
+        assertThat(keys()).containsExactly("old");
+        assertThat(awaitsPurge()).isTrue();
+        stores.stop().await();
+        config = LogConfig.from(Map.of("max.compaction.lag.ms", "1"));
+        start(1, 0);
+
+        eventually(() -> assertThat(awaitsPurge()).isFalse());
+    }
+
+    private boolean awaitsPurge() {
+        try (StoreSnapshot store = stores.snapshot(PARTITION)) {
+            return store.get(new byte[] {0, 'w'}) != null;
+        }
     }
 
     @Test
