@@ -52,7 +52,7 @@ record Server(List<Address> brokers, Map<String, String> properties) {
     static Server of(Invocation call) {
         return of(
                 call,
-                Profiles.chosen(call).map(name -> Profiles.read(call, name)).orElse(Map.of()),
+                Profiles.chosen(call).map(name -> Profiles.read(call, name)).orElseGet(() -> OwnNode.properties(call)),
                 call.has("--profile"),
                 true);
     }

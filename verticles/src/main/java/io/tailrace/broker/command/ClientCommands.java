@@ -59,6 +59,7 @@ public final class ClientCommands {
         Map<String, String> commands = new LinkedHashMap<>();
         commands.put("start", "Starts a broker. It needs no configuration.");
         commands.put("stop", "Stops the brokers of this installation.");
+        commands.put("check-config", "Checks a configuration without starting a broker.");
         commands.put("restore", "Restores a cluster or a topic from the backup.");
         commands.put("recover", "Makes the survivors the cluster, after a majority is lost.");
         commands.put("set-aside", "Exports or discards records that their leader lacked.");

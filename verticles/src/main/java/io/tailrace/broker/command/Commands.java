@@ -41,6 +41,7 @@ public final class Commands {
                         "",
                         "Stops the brokers of this installation, and waits until they have ended.",
                         call -> RunningBrokers.stop(RunningBrokers.home())));
+            case "check-config" -> List.of(CheckConfigCommand.spec());
             case "restore" -> List.of(RestoreCommand.spec());
             case "recover" -> List.of(RecoverCommand.spec());
             case "set-aside" -> SetAsideCommand.specs();

@@ -44,9 +44,13 @@ record ConfigOptions(@Nullable Path file, Map<String, String> overrides) {
      * @throws io.tailrace.broker.config.ConfigException if it is invalid
      */
     BrokerConfig load(Map<String, String> environment) {
+        return loader(environment).load();
+    }
+
+    ConfigLoader loader(Map<String, String> environment) {
         ConfigLoader loader = new ConfigLoader();
         find(environment).ifPresent(loader::file);
-        return loader.environment(environment).overrides(overrides).load();
+        return loader.environment(environment).overrides(overrides);
     }
 
     /** Returns the configuration file. An explicitly named file must exist; the installation's default is optional. */

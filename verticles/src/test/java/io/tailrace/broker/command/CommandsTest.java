@@ -66,6 +66,28 @@ final class CommandsTest {
             delimiter = '|',
             textBlock =
                     """
+            -o num.partitions=3                           | 0 | The configuration is valid
+            -o num.partitons=3                            | 2 | did you mean num.partitions?
+            -o http.browser.port=8090                     | 2 | needs http.authentication
+            -o cluster.secret.file=missing                | 2 | cannot be read
+            --keys -o cluster.secret.file=missing         | 0 | were not checked
+            --keys -o num.partitions=${file:missing:size} | 0 | were not checked
+            --keys -o node.id=-1                          | 0 | were not checked
+            --keys -o num.partitons=3                     | 2 | did you mean num.partitions?
+            --keys -o num.partitions=many                 | 2 | must be a whole number
+            """)
+    void checksAConfiguration(String options, int code, String expected) {
+        assertThat(Commands.run(out, out, ("check-config " + options).split(" ")))
+                .as("%s", printed)
+                .isEqualTo(code);
+        assertThat(printed.toString(UTF_8)).contains(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
             start --help       | --override KEY=VALUE
             help stop          | Stops the brokers
             restore -h         | --from PLACE

@@ -171,6 +171,31 @@ public final class ConfigLoader {
         return read();
     }
 
+    /**
+     * Checks the name and the value of each key by itself, for a machine that lacks the node's files. It resolves no
+     * reference.
+     *
+     * @return the warnings
+     * @throws ConfigException naming every key that is unknown or has a value that is not allowed
+     */
+    public List<String> checkKeys() {
+        SmallRyeConfig layered = layered();
+        Settings settings = new Settings(name -> find(layered, name));
+        List<String> values = written.keySet().stream().map(settings::text).toList();
+        written.keySet().removeIf(name -> isReferencedVariable(name, values));
+        fileWarnings.forEach(settings::warning);
+        checkNames(settings);
+        for (String name : written.keySet()) {
+            if (!ConfigReferences.isIn(settings.text(name))) {
+                KnownConfigKeys.find(name).ifPresent(settings::explicit);
+            }
+        }
+        if (!settings.problems().isEmpty()) {
+            throw new ConfigException(settings.problems());
+        }
+        return settings.warnings();
+    }
+
     private BrokerConfig read() {
         SmallRyeConfig layered = layered();
         Settings settings = new Settings(name -> find(layered, name), stores);
