@@ -59,7 +59,7 @@ jobs:
         with:
           go-version-file: tests/system/src/test/resources/foreign-clients/go/go.mod
           cache: false
-      - if: matrix.name == 'earlier' || matrix.name == 'faults'
+      - if: matrix.name == 'earlier' || matrix.name == 'faults' || matrix.name == 'chart'
         uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

@@ -23,6 +23,12 @@ services:
       TAILRACE_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: tailrace:9192
       TAILRACE_CLUSTER_SECRET: change-me-change-me
       TAILRACE_MIN_INSYNC_REPLICAS: 2
+  # Applies cluster.yaml: docker compose -f conf/container/compose-scaled.yaml run --rm setup
+  setup:
+    profiles: [setup]
+    image: tailrace:latest
+    volumes: ["./cluster.yaml:/etc/cluster.yaml:ro"]
+    entrypoint: [tailrace, apply, /etc/cluster.yaml, -s, "tailrace:29092", --wait, 5m]
   # Nodes that keep no data: docker compose -f conf/container/compose-scaled.yaml --profile stateless up --scale stateless=4
   stateless:
     profiles: [stateless]

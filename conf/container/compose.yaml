@@ -47,4 +47,11 @@ services:
       TAILRACE_NODE_ID: 3
       TAILRACE_LISTENERS: PLAINTEXT://0.0.0.0:9094,INSIDE://0.0.0.0:29092
       TAILRACE_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9094,INSIDE://tailrace-3:29092
+  # Applies cluster.yaml: docker compose -f conf/container/compose.yaml run --rm setup
+  setup:
+    profiles: [setup]
+    image: tailrace:latest
+    depends_on: [tailrace-1, tailrace-2, tailrace-3]
+    volumes: ["./cluster.yaml:/etc/cluster.yaml:ro"]
+    entrypoint: [tailrace, apply, /etc/cluster.yaml, -s, "tailrace-1:29092,tailrace-2:29092,tailrace-3:29092", --wait, 5m]
 volumes: { data-1: , data-2: , data-3: }

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # helm install tailrace conf/kubernetes/helm; docs/operations/kubernetes.md has examples.
-# Every key can be changed later but storage.class. To remove nodes, lower "replicas": the upgrade first moves their data to the others.
-image: { repository: tailrace, tag: "", pullPolicy: IfNotPresent }
+# Every key can be changed later but storage.class and fullnameOverride. To remove nodes, lower "replicas": the upgrade first moves their data to the others.
+image: { repository: tailrace, tag: "", digest: "", pullPolicy: IfNotPresent }
+# Replaces NAME, with which the names of all resources begin. By default it is the release's name, with "-tailrace" if that lacks it.
+fullnameOverride: ""
 
 # Nodes that keep the data. A new cluster begins when all of them run.
 replicas: 3
@@ -19,8 +21,10 @@ config:
   min.insync.replicas: 2
 # Further variables, such as passwords: { name: TAILRACE_SSL_KEY_PASSWORD, valueFrom: { secretKeyRef: { name: tls, key: password } } }
 env: []
+# Before an upgrade, a Job checks the new settings. auto: with their Secrets and files, if the Job can have these. keys: each key by itself. never
+check: auto
 
-# What only the nodes know: a secret with the key cluster-secret. One is made if you name none; name one where charts are rendered without the cluster.
+# What only the nodes know: a secret with the key cluster-secret. One is made if you name none.
 clusterSecret: ""
 # A second such secret, which the nodes accept while you change the first.
 acceptedClusterSecret: ""
@@ -43,13 +47,26 @@ tls:
 # A first administrator, with the password in an existing secret. With it, port 9092 and HTTP require a login, and rules (ACLs) apply.
 admin: { secret: "", key: password, user: admin }
 
-# Users and topics that each installation and upgrade creates or updates. What you remove here stays in the cluster.
+# What each installation and upgrade creates or updates, with "tailrace apply". docs/operations/apply.md has the fields.
 #   shop: { secret: shop, key: password, allow: [{ operations: [read, write], topic: orders-* }, { operations: [read], group: shop }] }
-# A rule names a topic, a group, a transactionalId, or has cluster: true. Users need "admin".
+# A rule of "allow" or "deny" names a topic, a group, a transactionalId, or has cluster: true. Without "secret", a user has only rules. Users need "admin".
 users: {}
 #   orders: { partitions: 6, replicas: 3, config: { retention.ms: 7d } }
-# "replicas" applies only to a new topic, and "partitions" cannot be lowered.
 topics: {}
+quotas: []
+groups: {}
+schemas: {}
+views: {}
+apply:
+  # Removes what has left these values, and changes the replicas of existing topics. Otherwise the Job only reports such differences.
+  prune: false
+  # With "prune": the topics that may be deleted, and those that may get settings that delete records, such as a shorter retention.
+  deleteTopics: []
+  deleteRecords: []
+  # Lets "prune" also remove settings and rules of these objects that were set by hand, or by the chart of 0.6.0.
+  adopt: false
+  # Fails the upgrade if a difference remains.
+  failOnDrift: false
 
 # Makes this label of a pod's machine the rack of its node, and spreads the pods. It needs a ClusterRole that reads the machines.
 # Pages, and consumers that set client.rack, then read in their own rack.
@@ -101,8 +118,16 @@ external:
 # Lets "kubectl port-forward" to one pod reach all nodes. Clients bootstrap from localhost:9100, and node N has the port 9100 + N.
 portForward: { enabled: false, maxNodes: 10 }
 
-# NAME-clients and NAME-http. Each takes "type", "nodePort" and "annotations".
-services: { clients: {}, http: {} }
+# Publishes the port for browsers, which accepts only tokens and has no console or admin API. It needs "admin".
+# "tlsSecret" is an ordinary TLS Secret for the host.
+ingress: { host: "", tlsSecret: "", className: "", annotations: {} }
+# The same by the Gateway API, such as parentRefs: [{ name: public, namespace: gateways }]. The Gateway has the certificate.
+httpRoute: { host: "", parentRefs: [] }
+# The service NAME-browsers alone, at port 80. With "tlsSecret", the nodes encrypt, and the port is 443.
+browsers: { enabled: false, tlsSecret: "" }
+
+# NAME-clients, NAME-http and NAME-browsers. Each takes "type", "nodePort" and "annotations". NAME-http has the console and the admin API.
+services: { clients: {}, http: {}, browsers: {} }
 # Only nodes reach the ports from 9192 on. "ingress" adds rules, as for a further listener.
 networkPolicy: { enabled: true, ingress: [] }
 
@@ -119,6 +144,11 @@ prometheus:
 # Nodes that keep no data: they serve clients, browsers and the console, and an autoscaler adds and removes them.
 stateless:
   enabled: false
+  # Whether the services send browsers and relayed clients only to these pods.
+  # auto: in a new release, and from the first upgrade that finds one of them ready. Until then, storage pods serve too.
+  exclusive: auto
+  # Keys that replace those of "config" in these pods
+  config: {}
   minReplicas: 2
   maxReplicas: 10
   cpuPercent: 70
@@ -133,6 +163,9 @@ stateless:
 gracePeriodSeconds: 3600
 # Before that, a pod moves its browsers to the others, and takes at most so long. Time above 20 s delays the kill.
 moveSeconds: 20
+# Time for load balancers: a new pod is ready for so long before the next one stops, and a pod serves for so long before it begins its stop.
+minReadySeconds: 10
+preStopSeconds: 5
 
 scaleDown:
   # auto: moves the data before a rollback, and before an upgrade that lowers "replicas". always: before every upgrade too, for tools that render
@@ -147,7 +180,7 @@ scaleDown:
 # Of all Jobs. Without resources they request 100m and 256Mi, with a limit of 512Mi.
 jobs: { resources: {}, podAnnotations: {} }
 
-# Added to the spec of the nodes' pods: tolerations, nodeSelector, topologySpreadConstraints ... Jobs get the fields for placement, images and security.
+# Added to the spec of the nodes' pods: tolerations, nodeSelector, further containers ... Jobs get the fields for placement, images and security.
 pod: {}
 # Further volumes of the nodes and Jobs, such as a backup directory or a trust store. Jobs get only Secrets and ConfigMaps.
 volumes: []
@@ -160,3 +193,8 @@ podAnnotations: {}
 serviceAccount: { create: false, name: "", annotations: {} }
 # Leaves out the user and group ids, which OpenShift assigns.
 openShift: false
+
+# Changes any resource, by KIND or KIND/NAME. Objects merge by their keys, and lists by the names of their items; "*" names all items.
+# Other lists are replaced. null removes a key, and "$patch: delete" or "$patch: replace" applies to an object or item.
+#   Service/tailrace-http: { spec: { loadBalancerSourceRanges: [192.0.2.0/24], ports: [{ name: http, port: 443 }] } }
+merge: {}

@@ -16,6 +16,7 @@ as NAME-clients would be too long. A StatefulSet with over 52 can be created, bu
 */}}
 {{- define "tailrace.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name) (contains .Chart.Name .Release.Name) }}
+{{- $name = .Values.fullnameOverride | default $name }}
 {{- if gt (len $name) 55 }}
 {{- include "tailrace.shorten" (list $name 42) }}
 {{- else if and (gt (len $name) 52) .Release.IsInstall }}
@@ -25,8 +26,22 @@ as NAME-clients would be too long. A StatefulSet with over 52 can be created, bu
 {{- end }}
 {{- end }}
 
+{{/* Takes the chart and the end of a name. */}}
+{{- define "tailrace.nameOf" -}}
+{{ include "tailrace.shorten" (list (printf "%s-%s" (include "tailrace.name" (first .)) (last .)) 63) }}
+{{- end }}
+
+{{- define "tailrace.statelessName" -}}
+{{ include "tailrace.shorten" (list (print (include "tailrace.name" .) "-stateless") 52) }}
+{{- end }}
+
+{{/* Empty where the chart is rendered without Kubernetes, as by Argo CD. Helm may always list Secrets, and even an empty list is an object. */}}
+{{- define "tailrace.isConnected" -}}
+{{ if or (lookup "v1" "Service" .Release.Namespace (include "tailrace.name" .)) (lookup "v1" "Secret" .Release.Namespace "") }}true{{ end }}
+{{- end }}
+
 {{- define "tailrace.image" -}}
-{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
 {{- define "tailrace.secret" -}}
@@ -116,6 +131,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- $listener := include "tailrace.listener" . }}
 {{- $forwards := (.Values.portForward).enabled }}
 {{- $config := deepCopy (.Values.config | default dict) }}
+{{- if ne .part "storage" }}{{ range $key, $value := .Values.stateless.config }}{{ $_ := set $config $key $value }}{{ end }}{{ end }}
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 - { name: TAILRACE_LISTENERS, value: "{{ $listener }}://0.0.0.0:9092{{ if .isExternal }},EXTERNAL://0.0.0.0:9094{{ end }}{{ if $forwards }},FORWARD://127.0.0.1:9100{{ end }}" }
 {{- with include "tailrace.sharedListeners" . }}
@@ -143,7 +159,9 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- $isEither := and .Values.tls.secret (eq .Values.tls.file "tls-combined.pem") }}
 - { name: TAILRACE_SSL_KEYSTORE_LOCATION, value: "/etc/tailrace-tls{{ if not $isEither }}/{{ .Values.tls.file }}{{ end }}" }
 - { name: TAILRACE_HTTP_SECURITY_PROTOCOL, value: ssl }
+- { name: OWN_NODE_CA, value: "/etc/tailrace-tls/{{ .Values.tls.ca | default "ca.crt" }}" }
 {{- end }}
+{{- include "tailrace.browserVariables" . }}
 {{- if (.Values.racks).enabled }}
 - { name: TAILRACE_REPLICA_SELECTOR_CLASS, value: org.apache.kafka.common.replica.RackAwareReplicaSelector }
 - { name: TAILRACE_GROUP_RACK_AWARE_ASSIGNMENT_ENABLE, value: "true" }
@@ -160,6 +178,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 {{- if (.Values.admin).secret }}
 - {{ include "tailrace.adminPassword" . }}
+- { name: OWN_NODE_LOGIN, value: "{{ include "tailrace.admin" . }}:$(ADMIN_PASSWORD)" }
 - { name: TAILRACE_LISTENER_NAME_{{ $listener }}_SASL_ENABLED_MECHANISMS, value: "SCRAM-SHA-512,SCRAM-SHA-256,PLAIN" }
 - { name: TAILRACE_AUTHORIZER_CLASS_NAME, value: org.apache.kafka.metadata.authorizer.StandardAuthorizer }
 - { name: TAILRACE_HTTP_AUTHENTICATION, value: basic }
@@ -197,25 +216,55 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}{{ end }}
 {{- end }}
 
+{{/* The settings that a pod computes. */}}
+{{- define "tailrace.exports" -}}
+{{- $listener := include "tailrace.listener" . -}}
+export TAILRACE_NODE_ID=$((${POD_NAME##*-} + {{ ternary 1 1001 (eq .part "storage") }}))
+export TAILRACE_CLUSTER_LISTENER=$(hostname -f):9192
+export TAILRACE_ADVERTISED_LISTENERS={{ $listener }}://$(hostname -f):9092{{ if .isExternal }},EXTERNAL://{{ include "tailrace.externalAddress" . }}{{ end }}{{ if (.Values.portForward).enabled }},FORWARD://localhost:9100{{ end }}
+{{- if (.Values.admin).secret }}
+password=$(printf %s "${ADMIN_PASSWORD:?}" | sed 's/[\\"]/\\&/g')
+export TAILRACE_LISTENER_NAME_{{ $listener }}_PLAIN_SASL_JAAS_CONFIG="org.apache.kafka.common.security.plain.PlainLoginModule required user_{{ include "tailrace.admin" . }}=\"$password\";"
+{{- end }}
+{{- end }}
+
+{{- define "tailrace.isExternal" -}}
+{{ if and (.Values.external).enabled (or (eq .part "storage") (include "tailrace.shared" .)) }}true{{ end }}
+{{- end }}
+
 {{/* The pod of a node; .part is storage or stateless, .resources its own. */}}
 {{- define "tailrace.pod" -}}
+{{- $pod := include "tailrace.ownPod" . | fromYaml }}
+{{- with $pod.Error }}{{ fail (print "the values make the pod invalid: " .) }}{{ end }}
+{{- include "tailrace.merge" (list $pod.spec (omit (.Values.pod | default dict) "volumes" "initContainers" "containers")) }}
+{{- with (.Values.pod).containers }}{{ include "tailrace.mergeList" (list $pod.spec "containers" .) }}{{ end }}
+{{- $annotations := dict "kubectl.kubernetes.io/default-container" "tailrace" }}
+{{- /* The Cluster Autoscaler removes no machine whose pods have an emptyDir that is not named here. */}}
+{{- $disposable := list }}
+{{- range $pod.spec.volumes }}
+{{- if and (hasKey . "emptyDir") (has .name (list "data" "tailrace-rack" "tailrace-founders")) }}{{ $disposable = append $disposable .name }}{{ end }}
+{{- end }}
+{{- with $disposable }}{{ $_ := set $annotations "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" (join "," .) }}{{ end }}
+{{- $_ := set $pod.metadata "annotations" (mergeOverwrite $annotations (.Values.podAnnotations | default dict)) }}
+{{- toYaml $pod }}
+{{- end }}
+
+{{- define "tailrace.ownPod" -}}
+{{- $preStop := ternary .Values.preStopSeconds 5 (hasKey .Values "preStopSeconds") | int -}}
 {{- $listener := include "tailrace.listener" . -}}
 {{- $scheme := ternary "HTTPS" "HTTP" (eq $listener "SSL") -}}
 {{- $pod := .Values.pod | default dict -}}
 {{- $countsClaims := and (eq .part "storage") (include "tailrace.countsClaims" .) -}}
 {{- $countsFirst := and $countsClaims (include "tailrace.ownAccount" .) -}}
-{{- $_ := set . "isExternal" (and (.Values.external).enabled (or (eq .part "storage") (include "tailrace.shared" .))) -}}
+{{- $_ := set . "isExternal" (include "tailrace.isExternal" .) -}}
 metadata:
   labels:
     {{- include "tailrace.selector" . | nindent 4 }}
     app.kubernetes.io/component: {{ .part }}
     {{- with include "tailrace.podLabels" . }}{{ nindent 4 . }}{{ end }}
-  {{- with .Values.podAnnotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
 spec:
   # controlled.shutdown.wait.ms, the move of browsers, 40 s for the rest of a stop, and the preStop hook.
-  terminationGracePeriodSeconds: {{ add (sub .Values.gracePeriodSeconds 20) (max 20 (.Values.moveSeconds | default 20)) 40 (ternary 0 5 (eq .part "storage")) }}
+  terminationGracePeriodSeconds: {{ add (sub .Values.gracePeriodSeconds 20) (max 20 (.Values.moveSeconds | default 20)) 40 $preStop }}
   {{- if and (include "tailrace.serviceAccount" .) (not $pod.serviceAccountName) }}
   serviceAccountName: {{ include "tailrace.serviceAccount" . }}
   {{- end }}
@@ -274,13 +323,7 @@ spec:
         - |
           # The first process of a container ignores signals that it does not handle, and Kubernetes sends only one.
           trap 'exit 143' TERM
-          export TAILRACE_NODE_ID=$((${POD_NAME##*-} + {{ ternary 1 1001 (eq .part "storage") }}))
-          export TAILRACE_CLUSTER_LISTENER=$(hostname -f):9192
-          export TAILRACE_ADVERTISED_LISTENERS={{ $listener }}://$(hostname -f):9092{{ if .isExternal }},EXTERNAL://{{ include "tailrace.externalAddress" . }}{{ end }}{{ if (.Values.portForward).enabled }},FORWARD://localhost:9100{{ end }}
-          {{- if (.Values.admin).secret }}
-          password=$(printf %s "${ADMIN_PASSWORD:?}" | sed 's/[\\"]/\\&/g')
-          export TAILRACE_LISTENER_NAME_{{ $listener }}_PLAIN_SASL_JAAS_CONFIG="org.apache.kafka.common.security.plain.PlainLoginModule required user_{{ include "tailrace.admin" . }}=\"$password\";"
-          {{- end }}
+          {{- include "tailrace.exports" . | nindent 10 }}
           {{- if (.Values.racks).enabled }}
           export TAILRACE_BROKER_RACK="$(cat /etc/tailrace-rack/rack)"
           {{- end }}
@@ -315,6 +358,9 @@ spec:
         {{- if .isExternal }}
         - { name: external, containerPort: 9094 }
         {{- end }}
+        {{- if include "tailrace.servesBrowsers" . }}
+        - { name: browsers, containerPort: 8090 }
+        {{- end }}
       # An update stops the next pod when the replicas of this one are in sync: after a day at most.
       startupProbe:
         httpGet: { path: "/readyz?replicas=in-sync", port: http, scheme: {{ $scheme }} }
@@ -326,9 +372,9 @@ spec:
         periodSeconds: 3
         timeoutSeconds: 10
         failureThreshold: 3
-      {{- if ne .part "storage" }}
-      # Such a node can stop before load balancers have learned that its pod is terminating.
-      lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
+      {{- if $preStop }}
+      # A node can stop before load balancers have learned that its pod is terminating.
+      lifecycle: { preStop: { exec: { command: [sleep, "{{ $preStop }}"] } } }
       {{- end }}
       livenessProbe: { tcpSocket: { port: quorum }, periodSeconds: 10, failureThreshold: 6 }
       resources:
@@ -341,6 +387,9 @@ spec:
         {{- end }}
         {{- if (include "tailrace.tlsSecret" .) }}
         - { name: tls, mountPath: /etc/tailrace-tls, readOnly: true }
+        {{- end }}
+        {{- if (.Values.browsers).tlsSecret }}
+        - { name: tailrace-browsers, mountPath: /etc/tailrace-browsers, readOnly: true }
         {{- end }}
         {{- if (.Values.racks).enabled }}
         - { name: tailrace-rack, mountPath: /etc/tailrace-rack, readOnly: true }
@@ -362,13 +411,27 @@ spec:
   {{- range $further }}{{ $replaced = append $replaced .name }}{{ end }}
   volumes:
     {{- if not (has "secret" $replaced) }}
-    - { name: secret, secret: { secretName: {{ include "tailrace.secret" . }} } }
+    - name: secret
+      secret:
+        secretName: {{ include "tailrace.secret" . }}
+        {{- if not .Values.clusterSecret }}
+        # With "items", the pod waits until the Secret is filled.
+        items: [{ key: cluster-secret, path: cluster-secret }]
+        {{- end }}
     {{- end }}
     {{- with .Values.acceptedClusterSecret }}
     - { name: tailrace-accepted, secret: { secretName: {{ quote . }} } }
     {{- end }}
     {{- if and (include "tailrace.tlsSecret" .) (not (has "tls" $replaced)) }}
-    - { name: tls, secret: { secretName: {{ include "tailrace.tlsSecret" . }} } }
+    - name: tls
+      secret:
+        secretName: {{ include "tailrace.tlsSecret" . }}
+        {{- if .Values.tls.generate }}
+        items: [{{ range list .Values.tls.file (.Values.tls.ca | default "ca.crt") }}{ key: {{ . }}, path: {{ . }} }, {{ end }}]
+        {{- end }}
+    {{- end }}
+    {{- with (.Values.browsers).tlsSecret }}
+    - { name: tailrace-browsers, secret: { secretName: {{ quote . }} } }
     {{- end }}
     {{- if and (ne .part "storage") (not (has "data" $replaced)) }}
     - { name: data, emptyDir: {} }
@@ -382,7 +445,6 @@ spec:
     {{- if $countsFirst }}
     - { name: tailrace-founders, emptyDir: {} }
     {{- else if $countsClaims }}
-    # With "items", the pod waits until Kubernetes has filled the Secret.
     - name: tailrace-founders
       secret:
         secretName: {{ include "tailrace.name" . }}-founders
@@ -397,7 +459,4 @@ spec:
     {{- with $further }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with omit $pod "volumes" "initContainers" }}
-  {{- toYaml . | nindent 2 }}
-  {{- end }}
 {{- end }}

@@ -3,6 +3,7 @@
 A hook that runs commands against the cluster. .task names it, .hook says when, and .script gets the connection's options
 as "$@", followed by .arguments. Its pod lacks the release's selector labels, so no service sends clients to it.
 With .account, the script calls the Kubernetes API as that service account instead.
+With .files, it applies that ConfigMap. Its log then names the drift, so Helm prints it, and the Job stays for a day.
 */}}
 {{- define "tailrace.job" -}}
 {{- $name := include "tailrace.name" . -}}
@@ -23,8 +24,12 @@ With .account, the script calls the Kubernetes API as that service account inste
 {{- end -}}
 {{- if $trusts }}
 {{- $items := list (dict "key" (.Values.tls.ca | default "ca.crt") "path" "ca.crt") }}
-{{- $volumes = append $volumes (dict "name" "tailrace-ca" "secret" (dict "secretName" (include "tailrace.tlsSecret" .) "optional" true "items" $items)) }}
+{{- $volumes = append $volumes (dict "name" "tailrace-ca" "secret" (dict "secretName" (include "tailrace.tlsSecret" .) "optional" (not (and .files .Values.tls.generate)) "items" $items)) }}
 {{- $mounts = append $mounts (dict "name" "tailrace-ca" "mountPath" "/etc/tailrace-ca" "readOnly" true) }}
+{{- end -}}
+{{- with .files }}
+{{- $volumes = append $volumes (dict "name" "tailrace-setup" "configMap" (dict "name" .)) }}
+{{- $mounts = append $mounts (dict "name" "tailrace-setup" "mountPath" "/etc/tailrace-setup" "readOnly" true) }}
 {{- end -}}
 {{- if .account }}
 {{- $pod = merge (dict "serviceAccountName" .account) $pod }}
@@ -36,11 +41,17 @@ kind: Job
 metadata:
   name: {{ include "tailrace.shorten" (list (printf "%s-%s" $name .task) 63) }}
   labels: {{- include "tailrace.labels" . | nindent 4 }}
+  {{- with .hook }}
   annotations:
-    helm.sh/hook: {{ .hook }}
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook: {{ . }}
+    helm.sh/hook-delete-policy: before-hook-creation{{ if not $.files }},hook-succeeded{{ end }}
+    helm.sh/hook-output-log-policy: hook-failed{{ if $.files }},hook-succeeded{{ end }}
+  {{- end }}
 spec:
   backoffLimit: 2
+  {{- if .files }}
+  ttlSecondsAfterFinished: 86400
+  {{- end }}
   template:
     metadata:
       labels:
@@ -111,6 +122,34 @@ spec:
       {{- with $volumes }}
       volumes: {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- end }}
+
+{{/* Takes the chart, the name of a Job's account, and the kind and the names of the objects that it may change. */}}
+{{- define "tailrace.jobAccount" -}}
+{{- $account := index . 1 }}
+{{- with first . }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $account }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $account }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+rules: [{ apiGroups: [""], resources: [{{ index $ 2 }}], resourceNames: {{ toJson (last $) }}, verbs: [get, patch] }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $account }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }} }
+subjects: [{ kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }} }]
+{{- end }}
 {{- end }}
 
 {{/*

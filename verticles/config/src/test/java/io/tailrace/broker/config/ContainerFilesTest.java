@@ -52,10 +52,13 @@ class ContainerFilesTest {
     @Test
     void theComposeFilesNodesAreOneCluster() throws Exception {
         Map<String, Object> services = map(yaml(COMPOSE).getFirst().get("services"));
+        String setup = map(services.remove("setup")).get("entrypoint").toString();
         Set<Integer> ids = new HashSet<>();
         List<PeerAddress> told = new ArrayList<>();
         services.forEach((name, service) -> {
             BrokerConfig config = load(map(map(service).get("environment")));
+            assertThat(setup)
+                    .contains(name + ":" + config.listeners().bound().getLast().port());
             assertThat(ids.add(config.node().id())).as(name).isTrue();
             assertThat(config.topics().replicationFactor()).isEqualTo((short) 3);
             assertThat(config.topics().defaults()).containsEntry("min.insync.replicas", "2");

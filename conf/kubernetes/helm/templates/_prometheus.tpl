@@ -1,4 +1,5 @@
-{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{- define "tailrace.resources.prometheus" }}
 {{- $prometheus := .Values.prometheus | default dict }}
 {{- $labels := merge dict ($prometheus.labels | default dict) (include "tailrace.labels" . | fromYaml) }}
 {{- if $prometheus.podMonitor }}
@@ -26,4 +27,5 @@ metadata:
   name: {{ include "tailrace.name" . }}
   labels: {{- toYaml $labels | nindent 4 }}
 spec: {{- .Files.Get "files/prometheus-alerts.yml" | fromYaml | toYaml | nindent 2 }}
+{{- end }}
 {{- end }}

@@ -1,4 +1,5 @@
-{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{- define "tailrace.resources.secret" }}
 {{- if not .Values.clusterSecret }}
 {{- $name := include "tailrace.name" . }}
 {{- $before := lookup "v1" "Secret" .Release.Namespace $name }}
@@ -8,6 +9,9 @@ metadata:
   name: {{ $name }}
   labels: {{- include "tailrace.labels" . | nindent 4 }}
   annotations: { helm.sh/resource-policy: keep }
+{{- if include "tailrace.isConnected" . }}
 data:
-  cluster-secret: {{ if $before }}{{ index $before.data "cluster-secret" }}{{ else }}{{ randAlphaNum 32 | b64enc }}{{ end }}
+  cluster-secret: {{ if $before.data }}{{ index $before.data "cluster-secret" }}{{ else }}{{ randAlphaNum 32 | b64enc }}{{ end }}
+{{- end }}
+{{- end }}
 {{- end }}

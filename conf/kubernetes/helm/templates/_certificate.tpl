@@ -1,4 +1,4 @@
-{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{- /*
 Helm generates RSA keys as PKCS #1, and nodes before 0.7.0, which share the Secret during an upgrade, read only
 PKCS #8: the same key behind a DER header with two lengths and the
@@ -11,13 +11,9 @@ algorithm. Templates cannot decode hexadecimal bytes, except as the path of a UR
 {{- printf "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n" (print $header $key | b64enc | wrapWith 64 "\n") }}
 {{- end }}
 
+{{- define "tailrace.certificateNames" -}}
 {{- $tls := .Values.tls }}
-{{- if and $tls.generate (or $tls.issuer $tls.secret) }}
-{{- fail "tls.generate excludes tls.issuer and tls.secret" }}
-{{- end }}
-{{- if or $tls.generate $tls.issuer }}
 {{- $name := include "tailrace.name" . }}
-{{- $secret := include "tailrace.tlsSecret" . }}
 {{- $domain := printf "%s.svc.%s" .Release.Namespace ($tls.clusterDomain | default "cluster.local") }}
 {{- $hosts := list (printf "*.%s.%s" $name $domain) "localhost" }}
 {{- range list (print $name "-clients") (print $name "-http") }}
@@ -28,6 +24,20 @@ algorithm. Templates cannot decode hexadecimal bytes, except as the path of a UR
 {{- range concat ($tls.names | default list) (ternary (compact (list (.Values.external).host)) list (eq (include "tailrace.shared" .) "port")) }}
 {{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}{{ $hosts = append $hosts . }}{{ end }}
 {{- end }}
+{{- dict "hosts" $hosts "addresses" $addresses | toJson }}
+{{- end }}
+
+{{- define "tailrace.resources.certificate" }}
+{{- $tls := .Values.tls }}
+{{- if and $tls.generate (or $tls.issuer $tls.secret) }}
+{{- fail "tls.generate excludes tls.issuer and tls.secret" }}
+{{- end }}
+{{- if or $tls.generate $tls.issuer }}
+{{- $name := include "tailrace.name" . }}
+{{- $secret := include "tailrace.tlsSecret" . }}
+{{- $names := include "tailrace.certificateNames" . | fromJson }}
+{{- $hosts := $names.hosts }}
+{{- $addresses := $names.addresses }}
 
 {{- if $tls.issuer }}
 apiVersion: cert-manager.io/v1
@@ -45,6 +55,20 @@ spec:
   {{- end }}
   privateKey: { encoding: PKCS8 }
   additionalOutputFormats: [{ type: CombinedPEM }]
+{{- else if not (include "tailrace.isConnected" .) }}
+# A Job fills both. NAME-authority has a type that cannot be empty, so this authority has another name.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-ca
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep }
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $secret }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
 {{- else }}
 {{- /* The authority outlives the release, so clients keep their trust. The certificate is replaced when its names change. */}}
 {{- $stored := (lookup "v1" "Secret" .Release.Namespace (print $name "-authority")).data }}
@@ -81,5 +105,6 @@ data:
   {{- $issued := genSignedCert (print $name "-clients") $addresses (uniq $hosts) 3650 $authority }}
   {{ $tls.file }}: {{ print (include "tailrace.pkcs8" $issued.Key) $issued.Cert | b64enc }}
   {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,4 +1,5 @@
-{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{- define "tailrace.resources.scale-down" }}
 {{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "tailrace.name" .) }}
 {{- $removes := and $before (gt (int (dig "spec" "replicas" 0 $before)) (int .Values.replicas)) }}
 {{- $drain := .Values.scaleDown.drain }}
@@ -16,4 +17,5 @@
 ---
 # Helm runs the hooks of the revision that it returns to, so every revision has this one.
 {{ include "tailrace.job" (merge (dict "task" "rollback" "hook" "pre-rollback" "script" $ifNeeded) $job) }}
+{{- end }}
 {{- end }}

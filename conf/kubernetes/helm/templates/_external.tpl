@@ -1,4 +1,5 @@
-{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{- define "tailrace.resources.external" }}
 {{- if (.Values.external).enabled }}
 {{- $name := include "tailrace.name" . }}
 {{- $external := .Values.external }}
@@ -46,19 +47,25 @@ spec:
   publishNotReadyAddresses: true
   {{- end }}
   selector:
+    {{- if $shared }}
+    {{- include "tailrace.frontSelector" $ | nindent 4 }}
+    {{- else }}
     {{- include "tailrace.selector" $ | nindent 4 }}
-    app.kubernetes.io/component: {{ if and $shared $.Values.stateless.enabled }}stateless{{ else }}storage{{ end }}
+    app.kubernetes.io/component: storage
+    {{- end }}
     {{- if $node }}
     statefulset.kubernetes.io/pod-name: {{ $target }}
     {{- end }}
   ports:
     - name: external
       port: 9094
+      targetPort: 9094
       {{- if eq $type "NodePort" }}
       nodePort: {{ add ($external.nodePort | default 30000) $node }}
       {{- end }}
     {{- range $index, $port := include "tailrace.externalPorts" $ | fromJsonArray }}
     - { name: node-{{ add1 $index }}, port: {{ int $port }}{{ if eq $type "NodePort" }}, nodePort: {{ int $port }}{{ end }} }
     {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

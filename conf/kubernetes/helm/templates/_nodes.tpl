@@ -1,6 +1,16 @@
-# SPDX-License-Identifier: Apache-2.0
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{- define "tailrace.resources.nodes" }}
 {{- $name := include "tailrace.name" . }}
-{{- $stateless := include "tailrace.shorten" (list (printf "%s-stateless" $name) 52) }}
+{{- $stateless := include "tailrace.statelessName" . }}
+{{- $minReady := ternary .Values.minReadySeconds 10 (hasKey .Values "minReadySeconds") | int }}
+{{- if and .Release.IsUpgrade (not (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) }}
+{{- $selector := set (include "tailrace.selector" . | fromYaml) "app.kubernetes.io/component" "storage" }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- if deepEqual .spec.selector.matchLabels $selector }}
+{{- fail (printf "the name %s would begin an empty cluster, as the volumes belong to %s; set fullnameOverride to that" $name .metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if include "tailrace.createsAccount" . }}
 apiVersion: v1
 kind: ServiceAccount
@@ -24,7 +34,7 @@ spec:
   # All at once: the first alone could not begin a cluster and would never be ready.
   podManagementPolicy: Parallel
   # Load balancers must have added a new pod before the next one sends its browsers away.
-  minReadySeconds: 10
+  minReadySeconds: {{ $minReady }}
   selector:
     matchLabels:
       {{- include "tailrace.selector" . | nindent 6 }}
@@ -61,7 +71,7 @@ metadata:
 spec:
   serviceName: {{ $name }}
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  minReadySeconds: {{ $minReady }}
   selector:
     matchLabels:
       {{- include "tailrace.selector" . | nindent 6 }}
@@ -100,4 +110,5 @@ spec:
   # Each removal moves browsers, so pods go one at a time.
   behavior:
     scaleDown: { stabilizationWindowSeconds: 600, policies: [{ type: Pods, value: 1, periodSeconds: 60 }] }
+{{- end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{- /* Takes a quantity of Kubernetes, such as 1.5Ti. */}}
 {{- define "tailrace.bytes" -}}
 {{- $unit := regexFind "[kMGTP]i?$|Ki$" (toString .) }}
@@ -28,6 +28,7 @@ for claim in {{ join " " .claims }}; do
 done
 {{- end }}
 
+{{- define "tailrace.resources.volumes" }}
 {{- $name := include "tailrace.name" . }}
 {{- $claims := list }}
 {{- if ne (include "tailrace.claimSize" .) (toString .Values.storage.size) }}
@@ -39,28 +40,9 @@ done
 {{- end }}
 {{- if $claims }}
 {{- $account := print $name "-volumes" }}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: {{ $account }}
-  labels: {{- include "tailrace.labels" . | nindent 4 }}
-automountServiceAccountToken: false
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ $account }}
-  labels: {{- include "tailrace.labels" . | nindent 4 }}
-rules: [{ apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: {{ toJson $claims }}, verbs: [get, patch] }]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: {{ $account }}
-  labels: {{- include "tailrace.labels" . | nindent 4 }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }} }
-subjects: [{ kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }} }]
+{{ include "tailrace.jobAccount" (list . $account "persistentvolumeclaims" $claims) }}
 ---
 {{- $job := dict "Values" .Values "Release" .Release "Chart" .Chart "arguments" list "account" $account "claims" $claims }}
 {{ include "tailrace.job" (merge (dict "task" "volumes" "hook" "post-upgrade" "script" (include "tailrace.enlarge" $job)) $job) }}
+{{- end }}
 {{- end }}

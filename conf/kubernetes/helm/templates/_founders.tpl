@@ -1,4 +1,4 @@
-# SPDX-License-Identifier: Apache-2.0
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{- /* Empty if the values name the founders themselves. */}}
 {{- define "tailrace.countsClaims" -}}
 {{- $isSet := hasKey (.Values.config | default dict) "cluster.begin.nodes" }}
@@ -74,6 +74,7 @@ if ! { {{ include "tailrace.hasData" . }}; }; then
 fi
 {{- end }}
 
+{{- define "tailrace.resources.founders" }}
 {{- $name := print (include "tailrace.name" .) "-founders" }}
 # The minimum number of founders. It is not in the pod template, where a change would restart all pods.
 apiVersion: v1
@@ -118,4 +119,5 @@ metadata:
   labels: {{- include "tailrace.labels" . | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
 subjects: [{ kind: ServiceAccount, name: {{ include "tailrace.ownAccount" . | default $name }} }]
+{{- end }}
 {{- end }}

@@ -1,4 +1,5 @@
-{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{- define "tailrace.resources.racks" }}
 {{- if (.Values.racks).enabled }}
 {{- $role := printf "%s:%s:racks" .Release.Namespace (include "tailrace.name" .) }}
 apiVersion: rbac.authorization.k8s.io/v1
@@ -18,4 +19,5 @@ subjects:
   - kind: ServiceAccount
     name: {{ (.Values.pod).serviceAccountName | default (include "tailrace.serviceAccount" .) }}
     namespace: {{ quote .Release.Namespace }}
+{{- end }}
 {{- end }}

@@ -1,0 +1,112 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* Not empty if the release runs "tailrace apply". It continues to when the last object has left the values. */}}
+{{- define "tailrace.applies" -}}
+{{- $declares := pick .Values "topics" "quotas" "groups" "schemas" "views" | values | compact }}
+{{- $before := lookup "v1" "ConfigMap" .Release.Namespace (print (include "tailrace.name" .) "-setup") }}
+{{- if and (or (.Values.admin).secret $declares (.Values.apply).prune $before) (int .Values.replicas) }}true{{ end }}
+{{- end }}
+
+{{- define "tailrace.setup" -}}
+{{- $apply := .Values.apply | default dict }}
+{{- /* The Secrets are optional for Kubernetes, which would otherwise keep the pod waiting until Helm's timeout. */}}
+{{- range $variable := .passwords }}{{ with .valueFrom.secretKeyRef }}
+: "{{ print "${" $variable.name }}:?the Secret {{ .name }} does not exist, or has no key {{ .key }}}"
+{{- end }}{{ end }}
+{{- if (.Values.admin).secret }}
+# The nodes have the administrator only for PLAIN, and HTTP needs SCRAM. Setting a password that works would end its tokens.
+attempts=120
+until bin/tailrace users "$@" -X sasl.mechanism=SCRAM-SHA-512 > /dev/null 2>&1 ||
+  printf '%s\n' "$TAILRACE_PASSWORD" | bin/tailrace users set {{ include "tailrace.admin" . }} "$@" -X sasl.mechanism=PLAIN
+do
+  [ $((attempts -= 1)) -gt 0 ] || exit 1
+  echo "Retrying in 5 s." >&2
+  sleep 5
+done
+{{- end }}
+apply() { bin/tailrace apply /etc/tailrace-setup/cluster.yaml @/etc/tailrace-setup/options "$@"; }
+{{- if or $apply.prune $apply.adopt $apply.failOnDrift }}
+apply --wait 10m "$@" || exit
+{{- if $apply.failOnDrift }}
+apply --diff --wait 10m "$@"
+{{- end }}
+{{- else }}
+# The code 4 means that a node still runs 0.6.0, which stores no owners. A slow rollout must not fail the release.
+for attempt in 1 2 3 4; do
+  apply --wait 150s "$@"
+  status=$?
+  [ $status = 1 ] || break
+done
+[ $status = 4 ] || exit $status
+apply --without-owners --wait 10m "$@" || exit
+echo "! The owner is not recorded yet. After the rollout, repeat this upgrade before you remove anything from the values."
+{{- end }}
+{{- end }}
+
+{{/* The consent of an old revision does not cover the records of today, so a rollback gives none. */}}
+{{- define "tailrace.revert" -}}
+{{- if (.Values.apply).prune }}
+exec bin/tailrace apply /etc/tailrace-setup/cluster.yaml --prune --wait 3m "$@"
+{{- else }}
+bin/tailrace apply /etc/tailrace-setup/cluster.yaml --diff --keep-replicas "$@" ||
+  echo "! Without apply.prune, a rollback leaves topics and users as they are. An upgrade applies these values."
+{{- end }}
+{{- end }}
+
+{{- define "tailrace.resources.setup" }}
+{{- if and .Values.users (not (.Values.admin).secret) }}
+{{- fail "users needs admin.secret" }}
+{{- end }}
+{{- $apply := .Values.apply | default dict }}
+{{- if and $apply.deleteTopics (not $apply.prune) }}
+{{- fail "apply.deleteTopics needs apply.prune" }}
+{{- end }}
+{{- if include "tailrace.applies" . }}
+{{- $file := dict "owner" "helm" "topics" dict "users" dict }}
+{{- range $section, $objects := pick .Values "topics" "users" "quotas" "groups" "schemas" "views" }}
+{{- with $objects }}{{ $_ := set $file $section (deepCopy .) }}{{ end }}
+{{- end }}
+{{- $passwords := list }}
+{{- range $name, $user := $file.users }}
+{{- if kindIs "invalid" $user }}
+{{- $_ := unset $file.users $name }}
+{{- else if hasKey $user "secret" }}
+{{- $variable := printf "PASSWORD_%d" (len $passwords) }}
+{{- $source := dict "name" $user.secret "key" ($user.key | default "password") "optional" true }}
+{{- $passwords = append $passwords (dict "name" $variable "valueFrom" (dict "secretKeyRef" $source)) }}
+{{- $_ := set $file.users $name (set (omit $user "secret" "key") "password" (dict "env" $variable)) }}
+{{- end }}
+{{- end }}
+{{- $map := print (include "tailrace.name" .) "-setup" }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $map }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+data:
+  cluster.yaml: |
+    {{- toYaml $file | nindent 4 }}
+  # They are in a file, as the names of all topics can exceed the limit of an argument.
+  options: |
+    {{ ternary "--keep-replicas" "--prune" (not $apply.prune) }}
+    {{- if $apply.adopt }}
+    --adopt
+    {{- end }}
+    {{- with $apply.deleteTopics }}
+    --delete-topics={{ join "," . }}
+    {{- end }}
+    {{- with ternary (keys $file.topics | sortAlpha) $apply.deleteRecords (not $apply.prune) }}
+    --delete-records={{ join "," . }}
+    {{- end }}
+{{- $job := dict "Values" .Values "Release" .Release "Chart" .Chart "arguments" list "env" $passwords "passwords" $passwords "files" $map }}
+{{- if not (.Values.admin).secret }}
+{{- $_ := set $job "arguments" (.Values.scaleDown.arguments | default list) }}
+{{- $_ := set $job "env" .Values.scaleDown.env }}
+{{- end }}
+---
+{{ include "tailrace.job" (merge (dict "task" "setup" "hook" "post-install,post-upgrade" "script" (include "tailrace.setup" $job)) $job) }}
+{{- if .Capabilities.APIVersions.Has "apps/v1/StatefulSet" }}
+---
+{{ include "tailrace.job" (merge (dict "task" "revert" "hook" "post-rollback" "script" (include "tailrace.revert" .)) $job) }}
+{{- end }}
+{{- end }}
+{{- end }}
