@@ -55,7 +55,7 @@ export function createView() {
       if (validateOnly) {
         previewed = JSON.stringify(body);
         put(send, 'Create');
-        put(sample, preview && previewOf(preview, body.columns)).scrollIntoView({ block: 'nearest' });
+        put(sample, preview && previewOf(preview, body.columns)).scrollIntoView();
       } else {
         toast(`Created ${body.name}`);
         location.hash = `#/views/${name(body.name)}`;

@@ -13,7 +13,6 @@ const COLUMNS = [[null, 'View'], [null, 'Source', 'minor'], [null, 'Tenant', 'mi
 const TONES = { current: 'good', building: 'accent', importing: 'accent', behind: 'warn', unknown: 'warn', halted: 'bad' };
 
 const known = (number, format = count) => (number === null ? '–' : format(number));
-const sentence = (text) => text[0].toUpperCase() + text.slice(1);
 
 function stateOf({ state, percent, unreadableRows }) {
   return h('div', { class: 'facts' },
@@ -47,7 +46,7 @@ export function views(page) {
 
 export function view(page, id) {
   page.trail(['Views', '#/views'], [id]);
-  const content = h('div', { class: 'tab' });
+  const content = h('div', { class: 'view-page' });
   put(page.main, content);
   async function load() {
     try {
@@ -67,15 +66,15 @@ function details(it, reload) {
       mayOn(it, 'read') && h('a', { class: 'button', href: `#/topics/${name(it.name)}` }, 'Records'),
       mayAlter && button('Change', { name: 'settings', onclick: () => alterView(it, reload) }),
       mayOn(it, 'delete') && button('Delete', { name: 'trash', kind: 'danger quiet', onclick: () => deleteView(it) })),
-    it.cause && card(it.state === 'halted' ? 'Why it has halted' : 'What it waits for',
+    it.cause && card(it.state === 'halted' ? 'Why it has halted' : `Why it is ${it.state}`,
       it.skip && mayAlter && button('Skip and continue', { onclick: () => skipRecords(it, reload) }),
-      h('p', { role: 'status' }, sentence(it.cause)),
-      it.remedy && h('p', { class: 'why' }, `Remedy: ${it.remedy}`)),
+      h('p', { role: 'status' }, h('b', null, 'Cause: '), it.cause),
+      it.remedy && h('p', { class: 'why' }, h('b', null, 'Remedy: '), it.remedy)),
     it.unreadableRows > 0 && card(`It lacks ${count(it.unreadableRows)} ${plural(it.unreadableRows, 'row')}`, null,
       h('p', { class: 'why' }, 'A row is missing while its newest record cannot be read.', it.lastUnreadable && ` The last one: ${it.lastUnreadable}`)),
     h('div', { class: 'tiles' },
       tile('Rows', known(it.rows), it.by && 'of all tenants'),
-      tile('Lag', known(it.lagRecords), it.lagMs >= 1000 ? `records, for ${duration(it.lagMs)}` : 'records of the source'),
+      tile('Lag', known(it.lagRecords), [plural(it.lagRecords, 'record'), it.state !== 'current' && it.lagMs > 0 ? `, for ${duration(it.lagMs)}` : ' of the source']),
       tile('Store', known(it.storeBytes, size), 'rows and indexes on disk'),
       tile('Leader', known(it.leader, (node) => `Node ${node}`), 'derives the rows')),
     card('Definition', null, definition(it)),

@@ -164,7 +164,9 @@ final class Views {
                 status.lagRecords() < 0
                         ? "unknown"
                         : TopicEdits.count(status.lagRecords(), "record")
-                                + (status.lagMs() >= 1_000 ? ", " + StatusCommand.duration(status.lagMs()) : ""));
+                                + (status.state() != ViewStatus.State.CURRENT && status.lagMs() > 0
+                                        ? ", " + StatusCommand.duration(status.lagMs())
+                                        : ""));
         if (status.unreadableRows() > 0) {
             lines.put(
                     "Unreadable",

@@ -119,10 +119,10 @@ final class ViewCommandsIT {
         String skip =
                 "{'skip':'" + new JsonObject(run("views halting -j").lines().getFirst()).getString("skip") + "'}";
 
-        assertThat(http("admin", "POST", "/halting/skip", skip)).startsWith("200");
-        Eventually.await().untilAsserted(() -> assertThat(http("admin", "GET", "/halting", ""))
+        assertThat(http("admin", "POST", "views/halting/skip", skip)).startsWith("200");
+        Eventually.await().untilAsserted(() -> assertThat(http("admin", "GET", "views/halting", ""))
                 .contains("halted", "offset 4"));
-        assertThat(http("admin", "POST", "/halting/skip", skip)).startsWith("400");
+        assertThat(http("admin", "POST", "views/halting/skip", skip)).startsWith("400");
 
         assertThat(ok("views skip halting")).contains("offset 4");
         Eventually.await().untilAsserted(() -> assertThat(ok("views halting")).contains("current"));
@@ -131,26 +131,29 @@ final class ViewCommandsIT {
     @Test
     void routesRejectUnknownFieldsAndOtherTopics() throws Exception {
         String view = "{'name':'routed','source':'tickets','by':'tenant_id','claim':'org','columns':";
-        assertThat(http("admin", "POST", "", view + "['stauts']}"))
+        assertThat(http("admin", "POST", "views", view + "['stauts']}"))
                 .startsWith("400")
                 .contains("did you mean status?");
-        assertThat(http("admin", "POST", "", view + "'id'}")).startsWith("400").contains("a list of names");
-        assertThat(http("admin", "POST", "", view + "['id'],'groups':'staff'}"))
+        assertThat(http("admin", "POST", "views", view + "'id'}"))
+                .startsWith("400")
+                .contains("a list of names");
+        assertThat(http("admin", "POST", "views", view + "['id'],'groups':'staff'}"))
                 .startsWith("400")
                 .contains("groups");
-        assertThat(http("admin", "POST", "", view + "['id'],'validateOnly':true}"))
+        assertThat(http("admin", "POST", "views", view + "['id'],'validateOnly':true}"))
                 .startsWith("200")
                 .contains("t1/1");
-        assertThat(http("admin", "GET", "/routed", "")).startsWith("404");
+        assertThat(http("admin", "GET", "views/routed", "")).startsWith("404");
 
-        assertThat(http("admin", "POST", "", view + "['id']}")).startsWith("200");
-        assertThat(http("admin", "PATCH", "/routed", "{'columns':['note']}")).startsWith("400");
-        assertThat(http("admin", "PATCH", "/routed", "{'claim':null,'indexes':['id']}"))
+        assertThat(http("admin", "POST", "views", view + "['id']}")).startsWith("200");
+        assertThat(http("admin", "PATCH", "views/routed", "{'columns':['note']}"))
+                .startsWith("400");
+        assertThat(http("admin", "PATCH", "views/routed", "{'claim':null,'indexes':['id']}"))
                 .startsWith("200");
-        assertThat(http("admin", "GET", "?search=rout", ""))
+        assertThat(http("admin", "GET", "views?search=rout", ""))
                 .contains("\"indexes\":[\"id\"],\"claim\":null", "\"total\":1");
-        assertThat(http("admin", "DELETE", "/tickets", "")).startsWith("404");
-        assertThat(http("admin", "DELETE", "/routed", "")).startsWith("200");
+        assertThat(http("admin", "DELETE", "views/tickets", "")).startsWith("404");
+        assertThat(http("admin", "DELETE", "views/routed", "")).startsWith("200");
     }
 
     @Test
@@ -158,21 +161,21 @@ final class ViewCommandsIT {
         ok("views create theirs --from tickets --columns id");
         ok("rules allow mira all --topic mine");
         // The rejection of a misspelt column would list the others.
-        assertThat(http("mira", "POST", "", "{'name':'mine','source':'tickets','columns':['x']}"))
+        assertThat(http("mira", "POST", "views", "{'name':'mine','source':'tickets','columns':['x']}"))
                 .startsWith("403")
                 .doesNotContain("note");
         assertThat(List.of(
-                        http("mira", "GET", "/theirs", ""),
-                        http("mira", "GET", "/missing", ""),
-                        http("mira", "PATCH", "/theirs", "{'indexes':[]}"),
-                        http("mira", "POST", "/theirs/skip", "{'skip':'0:1'}"),
-                        http("mira", "DELETE", "/theirs", "")))
+                        http("mira", "GET", "views/theirs", ""),
+                        http("mira", "GET", "views/missing", ""),
+                        http("mira", "PATCH", "views/theirs", "{'indexes':[]}"),
+                        http("mira", "POST", "views/theirs/skip", "{'skip':'0:1'}"),
+                        http("mira", "DELETE", "views/theirs", "")))
                 .allMatch(it -> it.startsWith("403"));
 
         ok("rules allow mira read --topic tickets");
-        assertThat(http("mira", "POST", "", "{'name':'mine','source':'tickets','columns':['id']}"))
+        assertThat(http("mira", "POST", "views", "{'name':'mine','source':'tickets','columns':['id']}"))
                 .startsWith("200");
-        Eventually.await().untilAsserted(() -> assertThat(http("mira", "GET", "", ""))
+        Eventually.await().untilAsserted(() -> assertThat(http("mira", "GET", "views", ""))
                 .contains("mine", "current", "\"total\":1"));
     }
 
@@ -209,13 +212,12 @@ final class ViewCommandsIT {
 
     /** Returns the status and the body. */
     private static String http(String user, String method, String path, String body) throws Exception {
-        HttpResponse<String> response =
-                Http.send(HttpRequest.newBuilder(URI.create(node.web() + "v1/admin/views" + path))
-                        .header(
-                                "authorization",
-                                "Basic " + Base64.getEncoder().encodeToString((user + ":secret").getBytes(UTF_8)))
-                        .header("content-type", "application/json")
-                        .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"'))));
+        HttpResponse<String> response = Http.send(HttpRequest.newBuilder(URI.create(node.web() + "v1/admin/" + path))
+                .header(
+                        "authorization",
+                        "Basic " + Base64.getEncoder().encodeToString((user + ":secret").getBytes(UTF_8)))
+                .header("content-type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"'))));
         return response.statusCode() + " " + response.body();
     }
 }
