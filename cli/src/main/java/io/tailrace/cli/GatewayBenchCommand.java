@@ -36,7 +36,8 @@ final class GatewayBenchCommand {
                         + " of 512 bytes, each for the one client that subscribed to its key. tokens: the same, with a token for that key."
                         + " starved: a tenth of the clients grants no credit. broadcast: 1 KiB to all, four times a second. filtered: the"
                         + " same, with one filter. reconnect: all connections break at once and resume. silent: no client grants credit"
-                        + " for a topic at full rate, alternating with a topic without subscribers. A missing, repeated or reordered"
+                        + " for a topic at full rate, alternating with a topic without subscribers. Only with --only, view: a"
+                        + " view of plain JSON with a table for each client; debezium: the same, of records in Debezium's form. A missing, repeated or reordered"
                         + " record fails the run. Each client takes an open file in this process and one in the broker: see ulimit -n."
                         + " With --peer, it instead starts this build and the peers on loopback, and compares them in"
                         + " alternating rounds of " + String.join(", ", PeerBench.defaults())
@@ -150,7 +151,7 @@ final class GatewayBenchCommand {
         GatewayBench.Plan plan = new GatewayBench.Plan(
                 call.value("--http").orElse("localhost:8080"),
                 new Target("Tailrace", self, BenchCommand.numbers(call, "--pid"), Optional.empty()),
-                call.has("--only") ? call.items("--only") : List.copyOf(GatewayBench.names()),
+                call.has("--only") ? call.items("--only") : GatewayBench.defaults(),
                 call.number("--clients").orElse(10_000),
                 call.decimal("--rate", 10_000),
                 call.decimal("--full-rate", 20_000),

@@ -121,12 +121,13 @@ final class FanOut implements GatewayBench.Scenario {
         return kind.binary() == null ? plan.clients() : Math.min(STREAM_CLIENTS, plan.clients());
     }
 
-    /** Creates an access token for each client, which allows it to read only its own key. */
-    private static List<String> tokens(GatewayBench.Plan plan, int clients) throws IOException, InterruptedException {
+    /** Creates an access token for each client, which allows it to read only its own key with this suffix. */
+    static List<String> tokens(GatewayBench.Plan plan, int clients, String suffix)
+            throws IOException, InterruptedException {
         List<String> tokens = new ArrayList<>(clients);
         HttpClient http = HttpClient.newHttpClient();
         for (int client = 0; client < clients; client++) {
-            String wish = "{\"seconds\":86400,\"keys\":[\"" + new String(Load.key(client), US_ASCII) + "\"]}";
+            String wish = "{\"seconds\":86400,\"keys\":[\"" + new String(Load.key(client), US_ASCII) + suffix + "\"]}";
             HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + plan.http() + "/v1/tokens"))
                     .header("content-type", "application/json")
                     .POST(HttpRequest.BodyPublishers.ofString(wish))
@@ -149,7 +150,7 @@ final class FanOut implements GatewayBench.Scenario {
                     UNLIMITED_CREDIT,
                     false,
                     kind.binary(),
-                    kind == Kind.ONE_TOKEN_EACH ? tokens(plan, clients) : null,
+                    kind == Kind.ONE_TOKEN_EACH ? tokens(plan, clients, "") : null,
                     kind == Kind.EVERYTHING_BY_ONE_FILTER ? "k" : null);
             fleet.open(clients - starved, request, latency::add);
             fleet.open(starved, new Client.Request(topic, keyed, 0, false), latency::add);

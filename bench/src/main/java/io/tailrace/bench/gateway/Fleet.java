@@ -132,6 +132,11 @@ final class Fleet implements AutoCloseable {
         }
     }
 
+    /** Opens the WebSocket of a client that sends its own JSON frames. It closes with the fleet. */
+    Future<WebSocket> dial(int client) {
+        return dial(sources.get(client % sources.size()), "tailrace.v1.json", () -> {});
+    }
+
     /**
      * Opens a WebSocket, and retries while the server responds that it is busy.
      *

@@ -54,6 +54,14 @@ public final class GatewayBench {
         return all().keySet();
     }
 
+    /** Returns the scenarios that run unless the user chooses some. Those of views need their own sizes. */
+    public static List<String> defaults() {
+        return all().entrySet().stream()
+                .filter(it -> !(it.getValue() instanceof ViewTables))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     private static Map<String, Scenario> all() {
         Map<String, Scenario> all = new LinkedHashMap<>();
         all.put("idle", new IdleConnections());
@@ -66,6 +74,8 @@ public final class GatewayBench {
         all.put("batches", new FanOut("batches", FanOut.Kind.STREAM_OF_BATCHES));
         all.put("reconnect", new MassReconnect());
         all.put("silent", new SilentSubscribers());
+        all.put("view", new ViewTables("view", false));
+        all.put("debezium", new ViewTables("debezium", true));
         return all;
     }
 
