@@ -95,6 +95,7 @@ nav:
       - Browsers:
           - guides/gateway.md
           - guides/live-tables.md
+          - guides/views.md
           - guides/chat.md
           - guides/durable-streams.md
           - The browser client: clients/browser.md

@@ -44,7 +44,7 @@ export async function startNode() {
   const script = process.platform === 'win32' ? 'windows/tailrace.bat' : 'tailrace';
   const started = spawn(fileURLToPath(new URL(`../bin/${script}`, import.meta.url)), ['start'], { stdio: 'inherit', shell: process.platform === 'win32' });
   started.on('exit', (code) => process.exit(code ?? 0));
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => started.kill());
+  for (const event of ['SIGINT', 'SIGTERM', 'exit']) process.on(event, () => started.kill());
   while (!(await isReady())) await new Promise((resolve) => setTimeout(resolve, 200));
 }
 

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+// Compares pages on a view with the same queries in PostgreSQL, while leaders and the connector are killed. PostgresViewsIT runs it.
+
+import assert from 'node:assert/strict';
+import { createPrivateKey, sign } from 'node:crypto';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect, isDeepStrictEqual } from 'node:util';
+import { WebSocket } from 'ws';
+import { debeziumLog, startDebezium } from '../../../../../examples/postgres/debezium.js';
+import { startPostgres } from '../../../../../examples/postgres/postgres.js';
+import { connect } from '../../../main/web/client.js';
+import { ADD_COLUMNS, COLUMNS, Changes, QUERIES, SCHEMA, comparable, select } from './tickets.js';
+
+const { seed, rounds, brokers, gateways, faults, signingKey } = JSON.parse(process.argv[2]);
+const TIMEOUT_MS = 240_000;
+const BURSTS = 12;
+
+const postgres = await startPostgres();
+const changes = new Changes(seed);
+const admin = token({ sub: 'admin' });
+const times = (count, statement) => Array.from({ length: count }, statement).join('\n');
+let connector;
+let clients = 0;
+let comparedRows = 0;
+
+try {
+  await run();
+  console.log(`seed ${seed} passed: ${rounds} rounds, ${comparedRows} rows compared`);
+  process.exit(0);
+} catch (failure) {
+  console.log(`seed ${seed} failed`, failure.stack, await ask('views/tickets').catch(String), connector && debeziumLog(postgres));
+  process.exit(1);
+}
+
+async function run() {
+  await postgres.sql(SCHEMA + times(200, () => changes.insert()));
+  // Debezium's topics have one partition by default.
+  await ask('topics', { name: 'shop.public.tickets', partitions: seed % 2 === 1 ? 1 : 3, replicationFactor: 3 });
+  await ask('views', { name: 'tickets', source: 'shop.public.tickets', by: 'tenant', claim: 'org', columns: COLUMNS, indexes: ['updated_at', 'amount'], replicationFactor: 3, check: false });
+  startConnector();
+  for (const gateway of gateways) await until(() => ask('views/tickets', undefined, gateway).then(() => null, String));
+  const pages = [...changes.tenants, ['a*', 7]].flatMap(open);
+  await compare('the snapshot', pages);
+
+  for (let round = 1; round <= rounds; round++) {
+    changes.tenants.push(`new ${round} é`);
+    pages.push(...open(changes.tenants.at(-1)));
+    let fault;
+    for (let burst = 0; burst < BURSTS; burst++) {
+      if (round === 1 && burst === 2) {
+        await postgres.sql(ADD_COLUMNS);
+        changes.hasNote = true;
+      }
+      if (round % 4 === 3 && burst === 2) await postgres.sql(changes.truncate() + times(100, () => changes.insert()));
+      await postgres.sql(times(15, () => changes.transaction()));
+      if (burst === 4) fault = Promise.all([killLeader(), round % 2 === 0 && killConnector()]).then(() => null, (failure) => failure);
+      await sleep(100);
+    }
+    assert.ifError(await fault);
+    await postgres.sql(times(15, () => changes.transaction()));
+    await compare(`round ${round}`, pages);
+    const fresh = changes.tenants.flatMap(open);
+    await compare(`new pages after round ${round}`, fresh);
+    for (const page of fresh) page.client.close();
+  }
+  await until(async () => {
+    const { state, rows, unreadableRows } = await ask('views/tickets');
+    const expected = Number(await postgres.sql('select count(*) from tickets'));
+    return state === 'current' && rows === expected && unreadableRows === 0 ? null : `the view is not current with ${expected} rows`;
+  });
+}
+
+/** The worker stores its position every few seconds, so its successor repeats some changes. */
+function startConnector() {
+  connector = startDebezium(postgres, brokers, { worker: { 'offset.flush.interval.ms': 5000 } });
+}
+
+async function killConnector() {
+  connector.kill('SIGKILL');
+  await once(connector, 'exit');
+  startConnector();
+}
+
+async function killLeader() {
+  const response = await fetch(`${faults}disturb`, { method: 'POST', body: '{}' });
+  assert.ok(response.ok, await response.text());
+}
+
+/** Opens all queries with a token whose claim is `org`, at the next node. */
+function open(org) {
+  const tenants = [org].flat().map(String);
+  const client = connect(`${gateways[clients++ % gateways.length]}v1/socket`, { WebSocket, token: token({ sub: `user-${clients}`, org }) });
+  return QUERIES.map((query) => {
+    const page = { client, tenants, query, table: client.table('tickets', query.options) };
+    watch(page).catch((failure) => (page.failure = failure));
+    return page;
+  });
+}
+
+/** Checks what must hold at every moment, also while the page is behind. */
+async function watch({ table, tenants }) {
+  for await (const rows of table) {
+    for (const { json } of rows) {
+      assert.ok(tenants.includes(json.tenant), `${tenants} got a row of ${json.tenant}`);
+      assert.deepEqual(Object.keys(json), COLUMNS);
+      assert.doesNotMatch(json.body ?? '', /debezium/);
+    }
+  }
+}
+
+/** Waits until all pages are live and equal PostgreSQL at the same moment. */
+async function compare(when, pages) {
+  const lines = await postgres.sql(pages.map((it) => select(it.tenants, it.query)).join('\n'));
+  const expected = lines.split('\n').map((it) => JSON.parse(it)).map(({ rows, total }) => ({ rows: rows.map(comparable), total }));
+  await until(() => {
+    assert.equal(connector.exitCode, null, 'the connector has ended');
+    for (const page of pages) assert.ifError(page.failure);
+    for (const [i, page] of pages.entries()) {
+      const found = difference(page.table, expected[i]);
+      if (found) return `${when}, ${page.tenants}, ${JSON.stringify(page.query.options)}: ${found}`;
+    }
+    return null;
+  });
+  comparedRows += expected.flatMap((it) => it.rows).length;
+  console.log(`${when}: ${pages.length} pages equal PostgreSQL`);
+}
+
+function difference(table, { rows, total }) {
+  if (table.state !== 'live' || table.partial) return `the table is ${table.state}, partial: ${table.partial}`;
+  const shown = table.rows.map((it) => comparable(it.json));
+  for (let at = 0; at < Math.max(rows.length, shown.length); at++) {
+    if (!isDeepStrictEqual(shown[at], rows[at])) return inspect({ at, page: shown[at], sql: rows[at] }, { maxStringLength: 40 });
+  }
+  return table.total === total ? null : `the total is ${table.total}, but ${total} in SQL`;
+}
+
+/** Repeats `check` until it returns null instead of a problem. */
+async function until(check) {
+  const deadline = performance.now() + TIMEOUT_MS;
+  for (let problem = await check(); problem !== null; problem = await check()) {
+    assert.ok(performance.now() < deadline, problem);
+    await sleep(250);
+  }
+}
+
+async function ask(path, body, gateway = gateways[0]) {
+  const headers = { authorization: `Bearer ${admin}`, 'content-type': 'application/json' };
+  const response = await fetch(`${gateway}v1/admin/${path}`, { method: body ? 'POST' : 'GET', headers, body: JSON.stringify(body) });
+  assert.ok(response.ok, await response.clone().text());
+  return response.json();
+}
+
+/** Signs a token as an OIDC provider does. */
+function token(claims) {
+  const now = Math.floor(Date.now() / 1000);
+  const parts = [{ alg: 'RS256', kid: signingKey.kid }, { iss: 'login', aud: 'pages', iat: now, exp: now + 36_000, ...claims }];
+  const text = parts.map((it) => Buffer.from(JSON.stringify(it)).toString('base64url')).join('.');
+  return `${text}.${sign('sha256', Buffer.from(text), createPrivateKey({ key: signingKey, format: 'jwk' })).toString('base64url')}`;
+}
