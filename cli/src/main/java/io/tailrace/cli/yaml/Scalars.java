@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.cli.text.Amount;
 import io.tailrace.protocol.text.Quantities;
 import java.math.BigDecimal;
+import java.text.Normalizer;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -41,6 +42,10 @@ final class Scalars {
         if (deceptive.find()) {
             throw place.error("the name '%s' has the invisible or typographic character U+%04X; type it again"
                     .formatted(name, name.codePointAt(deceptive.start())));
+        }
+        if (!Normalizer.isNormalized(name, Normalizer.Form.NFC)) {
+            throw place.error("the name '" + name
+                    + "' has an accent as a separate character, so it differs from the typed name; type it again");
         }
         return name;
     }
@@ -80,6 +85,9 @@ final class Scalars {
                 : value.text().strip();
         if (text.getBytes(UTF_8).length > MAX_SETTING_BYTES) {
             throw value.error(key + " is longer than " + MAX_SETTING_BYTES + " bytes");
+        }
+        if (key.endsWith(".ratio") && text.equals("NaN")) {
+            throw value.error(key + " must be a number"); // NaN would pass Kafka's check of the range
         }
         if (value.isFloat() && EXPONENT.matcher(text).matches()) {
             text = new BigDecimal(text).stripTrailingZeros().toPlainString(); // Helm writes large numbers so

@@ -127,6 +127,8 @@ final class ClusterFileTest {
             SECRET | hunter2 | 12 | is not set
             orders-* | a b | 13 | must be one name
             mailers | “mailers” | 19 | U+201C
+            mailers | cafe\u0301 | 19 | separate character
+            share.order: key | a.ratio: NaN | 19 | must be a number
             /8 | /88 | 15 | address range
             10MB | 1.5 | 17 | whole number
             { share.order: key } | &a { <<: *a } | 19 | are merged
