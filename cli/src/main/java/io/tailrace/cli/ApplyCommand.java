@@ -20,11 +20,14 @@ import io.tailrace.cli.wire.CommandException;
 import io.tailrace.cli.wire.Security;
 import io.tailrace.cli.yaml.ClusterFileReader;
 import io.tailrace.protocol.owner.ObjectName;
+import io.tailrace.protocol.view.PreviewCheck;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -66,6 +69,7 @@ final class ApplyCommand {
                 Option.flag("--adopt", "own the settings and rules of the file's objects that are in no file"),
                 Option.of("--take-over", "OWNER", "let the file take objects of this owner"),
                 Option.flag("--keep-replicas", "use the number of replicas only for new topics"),
+                Option.flag("--no-view-check", "do not compare the columns of new views with their sources"),
                 Option.flag("--without-owners", "neither read nor record owners, for nodes before 0.7.0"),
                 Option.of("--wait", "DURATION", "retry for this long while the cluster is not ready, such as 5m")));
     }
@@ -162,6 +166,9 @@ final class ApplyCommand {
                 Set.copyOf(call.items("--delete-records"))));
         boolean isPreview = call.has("--diff");
         run.check(plan, isPreview);
+        if (!call.has("--no-view-check")) {
+            checkViews(run, plan);
+        }
         if (isPreview) {
             plan.changes().forEach(this::print);
             plan.missingConsent().forEach(this::note);
@@ -177,6 +184,30 @@ final class ApplyCommand {
                         : ", leaving " + TopicEdits.count(plan.drift().size(), "difference"))
                 + (isEqual ? "; the cluster equals the file" : ""));
         return isPreview && !isEqual ? DRIFT : 0;
+    }
+
+    /** A view's columns cannot change later, so a misspelt one must be found before it is created. */
+    private void checkViews(Reconciliation run, Plan plan) {
+        List<String> errors = new ArrayList<>();
+        for (Change change : plan.changes()) {
+            if (change.action() != Change.Action.CREATE || !ViewDefinition.isView(change.set())) {
+                continue;
+            }
+            Map<String, String> definition = new HashMap<>(change.set());
+            definition.keySet().removeIf(key -> !key.startsWith(ViewDefinition.PREFIX));
+            Optional<PreviewCheck> check = Views.preview(run.cluster(), definition);
+            check.flatMap(it -> it.objection(
+                            "add --no-view-check",
+                            "add '" + ViewDefinition.ACCEPT_INCOMPLETE + ": true' to the view's config"))
+                    .ifPresent(reason -> errors.add(run.file().error(change.object(), reason)));
+            check.map(PreviewCheck::warnings)
+                    .orElse(List.of("its source " + definition.get(ViewDefinition.SOURCE)
+                            + " does not exist yet, so the columns were not checked"))
+                    .forEach(warning -> note("Warning: " + run.file().error(change.object(), warning)));
+        }
+        if (!errors.isEmpty()) {
+            throw new InvalidFileException(errors);
+        }
     }
 
     private void print(Change change) {

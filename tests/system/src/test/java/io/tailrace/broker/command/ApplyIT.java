@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -285,6 +286,25 @@ final class ApplyIT {
         assertThat(run(0, "export")).doesNotContain("spelled", "mailers", "bill", "192.0.2");
         apply(0, exported, "");
         assertThat(apply(0, file, "--diff --json")).isEqualTo("[]");
+    }
+
+    @Test
+    void aViewIsCheckedAgainstItsSource() throws Exception {
+        String source = "owner: viewer\ntopics: { rows: { partitions: 1 } }\n";
+        String file = source + "views: { totals: { source: rows, columns: [id, total] } }";
+        apply(0, source, "");
+        byte[] row = "1={\"id\":1,\"total\":2}".getBytes(UTF_8);
+        assertThat(TypedLine.run(broker.address(), row, "produce", "rows", "-K", "=")
+                        .code())
+                .isZero();
+        assertThat(apply(2, file.replace("total]", "totl]"), "")).contains("f.yaml:3: ", "did you mean total?");
+        apply(0, file.replace("]", "], indexes: [total]"), "");
+        assertThat(apply(0, file, "--prune"))
+                .isEqualTo("~ topic totals: remove view.indexes\nmade 1 change; the cluster equals the file");
+        assertThat(apply(2, file.replace("id, ", ""), "")).contains("cannot change");
+        apply(0, run(0, "export --owner viewer"), "--diff");
+        assertThat(apply(0, "owner: viewer\ntopics: {}", "--prune --delete-topics rows,totals"))
+                .startsWith("- topic totals\n- topic rows");
     }
 
     @Test
