@@ -2,6 +2,7 @@
 package io.tailrace.cli.plan;
 
 import io.tailrace.protocol.view.ViewDefinition;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
@@ -9,6 +10,8 @@ import java.util.Set;
 public final class TopicPresets {
 
     private static final String ONE_DAY_MS = "86400000";
+    private static final String TEN_MINUTES_MS = "600000";
+    private static final String MIN_LAG = "min.compaction.lag.ms";
 
     /** The settings with which commands move replicas, recall a topic or continue a view. */
     private static final Set<String> OF_COMMANDS = Set.of(
@@ -30,8 +33,6 @@ public final class TopicPresets {
     private static final Map<String, String> OF_VIEWS = Map.of(
             "cleanup.policy",
             "compact",
-            "min.compaction.lag.ms",
-            "0",
             "max.compaction.lag.ms",
             ONE_DAY_MS,
             "segment.ms",
@@ -49,7 +50,9 @@ public final class TopicPresets {
     /** Returns the settings that the controller adds when it creates a topic with these fields. */
     static Map<String, String> of(Map<String, String> fields) {
         if (ViewDefinition.isView(fields)) {
-            return OF_VIEWS;
+            Map<String, String> presets = new HashMap<>(OF_VIEWS);
+            presets.put(MIN_LAG, fields.containsKey("max.compaction.lag.ms") ? "0" : TEN_MINUTES_MS);
+            return presets;
         }
         if (fields.containsKey(Fields.SCHEDULE_TARGET)) {
             return OF_SCHEDULES;
@@ -59,7 +62,11 @@ public final class TopicPresets {
 
     /** Returns true if a node or a command, rather than a user, may have chosen this field's value. */
     public static boolean isAutomatic(String field, Map<String, String> fields) {
-        return OF_COMMANDS.contains(field)
+        // An existing view always has a maximum lag, and does not tell whether its creator has named it.
+        boolean isLagOfView =
+                ViewDefinition.isView(fields) && field.equals(MIN_LAG) && TEN_MINUTES_MS.equals(fields.get(field));
+        return isLagOfView
+                || OF_COMMANDS.contains(field)
                 || fields.getOrDefault(field, "").equals(of(fields).get(field));
     }
 }

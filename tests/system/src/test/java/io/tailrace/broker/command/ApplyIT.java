@@ -257,6 +257,7 @@ final class ApplyIT {
                 topics:
                   spelled: { config: { min.cleanable.dirty.ratio: .50, preallocate: True, cleanup.policy: "compact, delete" } }
                   streams: { config: { durable.streams.enable: true } }
+                  later: { config: { schedule.target: spelled } }
                 quotas:
                   - { ip: 192.0.2.1, limits: { connection_creation_rate: 5 } }
                   - { user: nobody, client: "*", limits: { request_percentage: 12.50 } }
@@ -282,7 +283,7 @@ final class ApplyIT {
                 .contains("spelled:", "mailers:", "bill:", "CN=a b")
                 .doesNotContain("_schemas");
         assertThat(run(0, "export --unowned")).doesNotContain("spelled", "mailers", "bill", "CN=a b");
-        apply(0, "owner: all\ntopics: {}", "--prune --delete-topics spelled,streams");
+        apply(0, "owner: all\ntopics: {}", "--prune --delete-topics spelled,streams,later");
         assertThat(run(0, "export")).doesNotContain("spelled", "mailers", "bill", "192.0.2");
         apply(0, exported, "");
         assertThat(apply(0, file, "--diff --json")).isEqualTo("[]");
