@@ -18,6 +18,7 @@ final class GuidesIT {
         "reference/commands.md,        Write and read a record",
         "reference/metrics.md,         Read the lag of a group",
         "guides/dead-letters.md,       Send a dead letter back",
+        "guides/views.md,              Create a view and read it as a tenant",
         "guides/migration.md,          Move a topic and its group",
         "guides/schema-registry.md,    Write and read records with a schema",
         "operations/security.md,       Expose a broker safely",
