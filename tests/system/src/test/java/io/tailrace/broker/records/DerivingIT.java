@@ -208,13 +208,46 @@ class DerivingIT {
         assertThat(rows(node, "avro")).isEqualTo(Map.of("b/5", "{\"id\":5}"));
     }
 
+    @Test
+    void protobufAndJsonSchemaAreSourcesToo() throws Exception {
+        byte key = register("mixed.source-key", "JSON", "{\"type\":\"integer\"}");
+        byte value = register(
+                "mixed.source-value",
+                "PROTOBUF",
+                "syntax = \"proto3\"; message R { int32 id = 1; int64 tenant_id = 2; }");
+        node.topic("mixed.source", 1);
+        try (var producer = node.producer()) {
+            producer.send(new ProducerRecord<>("mixed.source", new byte[] {0, 0, 0, 0, key, '0'}, new byte[] {
+                        0, 0, 0, 0, value, 0, 16, 7, 24, 1
+                    }))
+                    .get();
+        }
+        node.topic(
+                "mixed",
+                1,
+                ViewDefinition.SOURCE,
+                "mixed.source",
+                ViewDefinition.BY,
+                "tenant_id",
+                ViewDefinition.COLUMNS,
+                "id");
+
+        assertThat(awaitState("mixed", State.CURRENT).lastUnreadable()).isEmpty();
+        assertThat(rows(node, "mixed")).isEqualTo(Map.of("7/0", "{\"id\":0}"));
+    }
+
     private static byte register(String subject, String field) {
         String schema = ("{'type':'record','name':'R','fields':[" + field + "]}").replace('\'', '"');
+        return register(subject, "AVRO", schema);
+    }
+
+    private static byte register(String subject, String type, String schema) {
         var response = Eventually.await()
                 .until(
                         () -> Http.post(
                                 node.web() + "subjects/" + subject + "/versions",
-                                JsonObject.of("schema", schema).encode()),
+                                JsonObject.of("schemaType", type, "schema", schema)
+                                        .encode()),
                         it -> it.statusCode() < 500);
         return new JsonObject(response.body()).getInteger("id").byteValue();
     }
