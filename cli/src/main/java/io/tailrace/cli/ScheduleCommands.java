@@ -237,6 +237,7 @@ final class ScheduleCommands {
         if (!table.isEmpty()) {
             call.out().print(table.text());
         }
+        call.out().flush();
         return items.size();
     }
 }
