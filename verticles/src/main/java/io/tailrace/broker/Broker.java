@@ -22,6 +22,8 @@ import io.tailrace.broker.net.KafkaWebSockets;
 import io.tailrace.broker.net.ListenerDependencies;
 import io.tailrace.broker.net.RequestBudget;
 import io.tailrace.broker.peer.DirectMembership;
+import io.tailrace.broker.peer.PeerVerticle;
+import io.tailrace.broker.peer.TicketExchange;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.broker.trust.NodeTls;
@@ -45,6 +47,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -222,6 +225,7 @@ public final class Broker {
                 new Component("listeners", this::listen, this::closeListeners).uninterruptible(),
                 Component.starting("membership", this::joinMembership),
                 Component.verticles("JMX", vertx, this::startJmx),
+                Component.verticles("session tickets", vertx, this::shareTickets),
                 new Component("gateway", this::startGateway, this::stopGateway).uninterruptible(),
                 Component.starting("certificate renewal", () -> certificates.start(vertx, core.live))));
     }
@@ -273,6 +277,30 @@ public final class Broker {
     private Future<?> startJmx(Consumer<String> deployed) {
         return KafkaMBeans.deployIfEnabled(
                 vertx, deployed, config.node().id(), core.bus, core.metadata(), core.metadata::setting, core.metrics);
+    }
+
+    /** Lets the clients of the HTTP ports resume their TLS sessions at other nodes. */
+    private Future<?> shareTickets(Consumer<String> deployed) {
+        Optional<PeerVerticle> peers = clusterPort.peers().filter(PeerVerticle::encrypts);
+        if (peers.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        List<TlsContext> ports = Stream.concat(
+                        Stream.of(HttpConfig.WEB_SOCKET), config.http().browserPort().map(it -> it.name()).stream())
+                .flatMap(listener -> certificates.context(listener, TlsContext.Role.HTTP_SERVER).stream())
+                .toList();
+        if (ports.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        TicketExchange exchange = new TicketExchange(
+                peers.get(),
+                () -> TicketExchange.partnersOf(
+                        config.node().id(), core.metadata().image()),
+                clusterPort.membership().orElseThrow()::addressOf,
+                SteadyClock::nowMs,
+                secrets -> ports.forEach(port -> port.shareTickets(secrets)));
+        core.metadata().onChange(image -> exchange.onPartnersChanged());
+        return vertx.deployVerticle(exchange).onSuccess(deployed::accept);
     }
 
     private Future<?> startGateway() {

@@ -91,7 +91,7 @@ record EngineContext(SslContext netty, String description, boolean lacksLibrary)
         }
         SslContext context = builder.build();
         // Clients keep their sessions in tickets, which take no memory here. BoringSSL creates and rotates the keys for
-        // each context.
+        // each context, unless TlsContext sets shared ones.
         OpenSslSessionContext sessions = (OpenSslSessionContext) context.sessionContext();
         sessions.setSessionCacheEnabled(false);
         sessions.setTicketKeys();

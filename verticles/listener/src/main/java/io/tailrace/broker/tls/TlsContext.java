@@ -3,10 +3,14 @@ package io.tailrace.broker.tls;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolNegotiator;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSslServerSessionContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.vertx.core.net.SSLEngineOptions;
 import io.vertx.core.spi.tls.SslContextFactory;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.util.List;
@@ -21,12 +25,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates the TLS handlers of a port from its current settings. New settings get a new context of Netty, perhaps with the other engine.
- * Open connections continue, but no earlier session can be resumed.
+ * Open connections continue, but no session that began with other settings can be resumed.
  *
  * <p>Thread-safe.
  */
 public final class TlsContext extends SslContext {
     private static final Logger LOG = LoggerFactory.getLogger(TlsContext.class);
+
+    /** A session resumes only in a context with the same id, and Netty's ids differ. Here the ticket keys separate the ports. */
+    private static final byte[] SHARED_SESSIONS = "tailrace".getBytes(StandardCharsets.US_ASCII);
 
     /** The end of a connection that a context serves. */
     public enum Role {
@@ -43,6 +50,11 @@ public final class TlsContext extends SslContext {
     private volatile @Nullable EngineContext current;
     private volatile @Nullable FailedHandshakes failures;
     private String logged = "";
+
+    /** Guards the secrets, and the change of context and settings. Unlike this object's monitor, it is held only briefly. */
+    private final Object ticketLock = new Object();
+
+    private List<ByteBuffer> ticketSecrets = List.of();
 
     /**
      * Creates a context that must be {@linkplain #load loaded} before its first use.
@@ -105,10 +117,42 @@ public final class TlsContext extends SslContext {
 
     private void use(TlsSettings next) {
         try {
-            current = EngineContext.create(role, next);
-            settings = next;
+            EngineContext engine = EngineContext.create(role, next);
+            synchronized (ticketLock) {
+                setTicketKeys(engine, next);
+                current = engine;
+                settings = next;
+            }
         } catch (SSLException | GeneralSecurityException e) {
             throw new IllegalStateException(name + " cannot encrypt: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Derives the {@linkplain TicketKeys keys of session tickets} from these secrets, also after a renewal. It does not block.
+     *
+     * <p>A port keeps its own keys while it asks for clients' certificates, because its tickets then prove an identity. So
+     * does the JVM's TLS, which takes no keys.
+     *
+     * @param secrets at least one. The first encrypts new tickets, and all decrypt
+     */
+    public void shareTickets(List<ByteBuffer> secrets) {
+        synchronized (ticketLock) {
+            ticketSecrets = List.copyOf(secrets);
+            if (current != null) {
+                setTicketKeys(current, settings);
+            }
+        }
+    }
+
+    private void setTicketKeys(EngineContext engine, TlsSettings used) {
+        if (!ticketSecrets.isEmpty()
+                && used.clientAuth() == ClientAuth.NONE
+                && engine.netty().sessionContext() instanceof OpenSslServerSessionContext sessions) {
+            if (!sessions.setSessionIdContext(SHARED_SESSIONS)) {
+                throw new IllegalStateException(name + " cannot share its TLS sessions");
+            }
+            sessions.setTicketKeys(TicketKeys.derive(ticketSecrets, name, used));
         }
     }
 

@@ -19,6 +19,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -33,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -153,6 +155,66 @@ final class TlsContextTest {
         assertOnly("TLSv1.3", "TLSv1.2");
         context.renew(open(engine, "EC", VERSIONS, List.of(TLS_1_2_SUITE)));
         assertThat(assertOnly("TLSv1.2", "TLSv1.3").cipherSuite).isEqualTo(TLS_1_2_SUITE);
+    }
+
+    @ParameterizedTest
+    @EnabledOnOs(OS.LINUX)
+    @CsvSource({"TLSv1.2, RSA", "TLSv1.3, EC"})
+    void aSessionResumesAtAnotherNodeWhileItsSecretLives(String version, String key) throws Exception {
+        TlsSettings settings = open(TlsEngine.NATIVE, key, VERSIONS, List.of());
+        listenWithSecrets(settings, 1);
+        Client early = new Client("EC", version);
+        Client late = new Client("EC", version);
+        early.greeting();
+        late.greeting();
+
+        listenWithSecrets(settings, 2, 1);
+        assertThat(early.resumes()).isTrue();
+
+        context.shareTickets(secrets(3, 2));
+        assertThat(late.resumes()).isFalse();
+        assertThat(late.resumes()).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnabledOnOs(OS.LINUX)
+    @CsvSource({"TLSv1.2", "TLSv1.3"})
+    void aRenewedCertificateEndsSharedSessionsAndSharesNewOnes(String version) throws Exception {
+        listenWithSecrets(open(TlsEngine.NATIVE, "EC", VERSIONS, List.of()), 1);
+        Client client = new Client("EC", version);
+        client.greeting();
+
+        context.renew(open(TlsEngine.NATIVE, "RSA", VERSIONS, List.of()));
+        assertThat(client.resumes()).isFalse();
+
+        listenWithSecrets(open(TlsEngine.NATIVE, "RSA", VERSIONS, List.of()), 1);
+        assertThat(client.resumes()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("enginesAndVersions")
+    void aPortThatVerifiesClientsKeepsItsOwnTicketKeys(TlsEngine engine, String version) throws Exception {
+        listenWithSecrets(open(engine, "EC", VERSIONS, List.of()), 1);
+        Client client = new Client("RSA", version);
+        client.greeting();
+
+        context.renew(verifying(engine, "RSA"));
+        assertThat(client.greeting()).isEqualTo("CN=RSA");
+        assertThat(client.resumes()).isTrue();
+
+        listenWithSecrets(verifying(engine, "RSA"), 1);
+        assertThat(client.resumes()).isFalse();
+    }
+
+    private void listenWithSecrets(TlsSettings settings, int... numbers) {
+        listen(settings);
+        context.shareTickets(secrets(numbers));
+    }
+
+    private static List<ByteBuffer> secrets(int... numbers) {
+        return IntStream.of(numbers)
+                .mapToObj(it -> ByteBuffer.allocate(32).putInt(0, it))
+                .toList();
     }
 
     private Client assertOnly(String accepted, String rejected) throws Exception {
@@ -316,8 +378,25 @@ final class TlsContextTest {
                     null);
         }
 
+        boolean resumes() throws IOException {
+            int before = fullHandshakes;
+            greeting();
+            return fullHandshakes == before;
+        }
+
+        /** The JVM finds a session by the server's port, so all servers appear to have one, as behind a load balancer. */
+        private Socket connect() throws IOException {
+            return new Socket("127.0.0.1", port) {
+                @Override
+                public int getPort() {
+                    return 443;
+                }
+            };
+        }
+
         String greeting() throws IOException {
-            try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket("127.0.0.1", port)) {
+            try (SSLSocket socket =
+                    (SSLSocket) tls.getSocketFactory().createSocket(connect(), "127.0.0.1", 443, true)) {
                 socket.setSoTimeout((int) Eventually.TIMEOUT.toMillis());
                 socket.setEnabledProtocols(new String[] {version});
                 String line = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))

@@ -69,6 +69,9 @@ public final class PeerVerticle extends VerticleBase {
     /** The request kind that asks for a node's release ({@link PeerReleases}). */
     static final int RELEASE = 17;
 
+    /** The request kind of a {@link TicketExchange}. It is neither sent nor answered on a plain connection. */
+    static final int TICKET_SECRETS = 18;
+
     /** The size of a response header: correlation id and status. */
     static final int ANSWER_HEAD_BYTES = 9;
 
@@ -202,6 +205,11 @@ public final class PeerVerticle extends VerticleBase {
         return false;
     }
 
+    /** Returns true if this node uses TLS with the nodes that support it. */
+    public boolean encrypts() {
+        return tls.isOn();
+    }
+
     /** Returns the event loop of all incoming connections. Call this after the start. */
     public EventLoop eventLoop() {
         return ((ContextInternal) context).nettyEventLoop();
@@ -267,6 +275,10 @@ public final class PeerVerticle extends VerticleBase {
         }
         Buffer correlation = request.getBuffer(0, 8);
         int kind = request.getUnsignedByte(8);
+        if (!mayCarry(socket, kind)) {
+            send(socket, correlation, Buffer.buffer().appendByte((byte) 1), Buffer.buffer("the request needs TLS"));
+            return;
+        }
         BiConsumer<NetSocket, Buffer> taker = streams.get(kind);
         if (taker != null) {
             send(socket, correlation, Buffer.buffer().appendByte((byte) 0));
@@ -285,6 +297,10 @@ public final class PeerVerticle extends VerticleBase {
                         Buffer.buffer(String.valueOf(failure.getMessage()))));
     }
 
+    private static boolean mayCarry(NetSocket socket, int kind) {
+        return kind != TICKET_SECRETS || socket.isSsl();
+    }
+
     private static Future<Buffer> handled(Function<Buffer, Future<Buffer>> handler, Buffer request) {
         try {
             return handler.apply(request);
@@ -301,7 +317,7 @@ public final class PeerVerticle extends VerticleBase {
         socket.close().onFailure(failure -> LOG.debug("closing {}", socket.remoteAddress(), failure));
     }
 
-    private record Waiting(Promise<Buffer> answer, long dueNanos) {}
+    private record Waiting(int kind, Promise<Buffer> answer, long dueNanos) {}
 
     /** The outgoing connection to one node, and its requests in flight. Only the verticle's event loop uses it. */
     private final class Link {
@@ -333,12 +349,12 @@ public final class PeerVerticle extends VerticleBase {
             }
             long correlation = nextCorrelation++;
             long dueNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-            waiting.put(correlation, new Waiting(answer, dueNanos));
+            waiting.put(correlation, new Waiting(kind, answer, dueNanos));
             alarm(dueNanos);
             Buffer frame =
                     PeerFrames.framed(Buffer.buffer().appendLong(correlation).appendByte((byte) kind), request);
             if (open && socket != null) {
-                write(frame);
+                write(correlation, frame);
             } else {
                 unsent.put(correlation, frame);
                 dial();
@@ -423,7 +439,7 @@ public final class PeerVerticle extends VerticleBase {
                         open = true;
                         dialling = false;
                         frames[0].trusted();
-                        unsent.values().forEach(this::write);
+                        unsent.forEach(this::write);
                         unsent.clear();
                     }
                     case INVALID -> close(made);
@@ -468,9 +484,15 @@ public final class PeerVerticle extends VerticleBase {
             }
         }
 
-        private void write(Buffer frame) {
+        private void write(long correlation, Buffer frame) {
             NetSocket to = socket;
-            if (to != null) {
+            Waiting asked = waiting.get(correlation);
+            if (to != null && asked != null) {
+                if (!mayCarry(to, asked.kind())) {
+                    waiting.remove(correlation);
+                    asked.answer().tryFail(new IOException("the connection to " + this.to + " is not encrypted"));
+                    return;
+                }
                 if (silentSinceNanos == null) {
                     silentSinceNanos = System.nanoTime();
                 }
