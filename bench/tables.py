@@ -164,23 +164,29 @@ LATENCY = {
     'quiet.all.ack.p99': '… p99 of all rounds',
     'quiet.delivery.p50': 'delivery: p50, ms',
     'quiet.cpu_without_jit': 'CPU for a record, µs',
+    'quiet.cpu_per_record': '… with the JIT compiler',
+    'quiet.first.cpu_per_record': '… the same in the first round',
     'quiet.idle_cpu': 'idle CPU, %',
 }
 
 SECTIONS = {
-    'browsers': Section(380, [
-        f'{ALL_PUSH} --only broadcast --broadcasts 3 --warm 4 --rounds 6',
-        f'{ALL_PUSH} --only keyed --rate 2500 --warm 10 --rounds 6',
+    'browsers': Section(800, [
+        f'{ALL_PUSH} --only broadcast --broadcasts 3 --warm 4 --settle 20 --rounds 6',
+        f'{ALL_PUSH} --only keyed --rate 2500 --warm 10 --settle 40 --rounds 6',
         f'{ALL_PUSH} --only idle --rounds 1',
     ], Comparison(beside(CENTRIFUGO, NATS), {
         'broadcast.cpu': '**A broadcast to 5,000 clients**: CPU for a delivery, µs',
         'broadcast.p50': '… latency p50, ms',
         'broadcast.p99': '… p99',
         'broadcast.idle_cpu': '… idle CPU, %',
+        'broadcast.first.cpu': '… CPU for a delivery on a new server, µs',
+        'broadcast.warm_up.jit': '… share of the compilers at the end of the warm-up, %',
         'keyed.cpu': '**5,000 clients with a key each**: CPU for a delivery, µs',
         'keyed.p50': '… latency p50, ms',
         'keyed.p99': '… p99',
         'keyed.idle_cpu': '… idle CPU, %',
+        'keyed.first.cpu': '… CPU for a delivery on a new server, µs',
+        'keyed.warm_up.jit': '… share of the compilers at the end of the warm-up, %',
         'idle.memory': '**10,000 idle clients**: resident memory, MiB',
         'idle.empty': '… before they connect',
     })),
@@ -207,8 +213,8 @@ SECTIONS = {
         'members_100.heap': '… heap, MiB',
     })),
     'processing': Section(60, ['bench/processing/run'], processing_table),
-    'one-node': Section(200, [
-        f'{BOTH} --only bulk,services,quiet,memory --scale 0.5 --warm 8 --rounds 6',
+    'one-node': Section(480, [
+        f'{BOTH} --only bulk,services,quiet,memory --scale 0.5 --warm 8 --settle 30 --rounds 6',
     ], Comparison(beside(KAFKA, DURABLE), {
         'bulk.cpu_without_jit': '`bulk`: CPU seconds for a GB',
         'services.cpu_without_jit': '`services`: CPU for a record, µs',
@@ -223,8 +229,8 @@ SECTIONS = {
         'bulk.cpu_without_jit': '`bulk`: CPU seconds for a GB',
         'memory.resident': 'resident memory of all nodes, MiB',
     })),
-    'latency': Section(160, [
-        f'{BOTH} --nodes 3 --only quiet --scale 0.1 --warm 18 --rounds 8',
+    'latency': Section(350, [
+        f'{BOTH} --nodes 3 --only quiet --scale 0.1 --warm 18 --settle 60 --rounds 8',
     ], Comparison(beside(KAFKA, DURABLE), LATENCY)),
     'cold': Section(200, [f'{BENCH} --peer kafka --nodes 3 --only cold --scale 0.5 --rounds 2'], Comparison(beside(KAFKA), {
         'cold.start': 'seconds until the cluster has formed',

@@ -19,6 +19,7 @@ public final class Bench {
      * @param rounds the number of measured rounds of each workload
      * @param warmUps the number of warm-up rounds of each {@linkplain Workload#isPaired paired} workload. For the other
      *     workloads, which share one warm-up, it is the maximum
+     * @param maxSettling the most further warm-up rounds of a paired workload, which run while a broker compiles
      * @param othersShare a round is discarded if other processes use more than this fraction of the machine's CPU
      * @param scale a factor for record counts and durations
      * @param ownBrokers true if the benchmark starts the brokers itself. They then need a longer warm-up, and the
@@ -28,6 +29,7 @@ public final class Bench {
             List<String> workloads,
             OptionalInt rounds,
             OptionalInt warmUps,
+            int maxSettling,
             OptionalDouble othersShare,
             double scale,
             boolean ownBrokers) {
@@ -40,6 +42,9 @@ public final class Bench {
             workloads = List.copyOf(workloads);
             if (rounds.orElse(1) < 1 || !(scale > 0)) {
                 throw new IllegalArgumentException("rounds and scale must be above 0");
+            }
+            if (maxSettling < 0) {
+                throw new IllegalArgumentException("--settle must be at least 0");
             }
             Suite.of(workloads, scale);
         }
@@ -68,6 +73,7 @@ public final class Bench {
             return new BenchRounds.Rules(
                     rounds.orElse(workload.rounds()),
                     workload.isPaired() ? Math.max(0, warmUps.orElse(workload.warmUpRounds())) : 0,
+                    workload.isPaired() ? maxSettling : 0,
                     othersShare.orElse(ownBrokers && workload.needsIdleMachine() ? 0.05 : 1));
         }
     }

@@ -51,6 +51,9 @@ public final class BenchPage {
         PAIRED_TITLES.put("disk_operations", "disk operations for a record");
         PAIRED_TITLES.put("device_bytes", "device bytes for a byte of a replica");
         PAIRED_TITLES.put("idle_cpu", "idle CPU, %");
+        PAIRED_TITLES.put("first.cpu_per_record", "first round of the warm-up: CPU for a record, with JIT, µs");
+        PAIRED_TITLES.put("first.cpu_without_jit", "… without JIT");
+        PAIRED_TITLES.put("first.ack.p50", "… acknowledgement: p50, ms");
 
         addRate("produce.stock.1k.", "produce 1 KB, 12 partitions");
         addRate("produce.1k.", "produce 1 KB, neither syncs");

@@ -23,9 +23,10 @@ public final class BenchRounds {
      *
      * @param rounds the number of measured rounds
      * @param warmUps the number of unmeasured rounds that run first
+     * @param maxSettling the most further ones, which run while a broker compiles
      * @param othersShare a round is repeated if other processes use more than this fraction of the machine's CPU
      */
-    record Rules(int rounds, int warmUps, double othersShare) {}
+    record Rules(int rounds, int warmUps, int maxSettling, double othersShare) {}
 
     private final Comparison comparison;
     private final Progress progress;
@@ -87,7 +88,8 @@ public final class BenchRounds {
                 sessions.add(session);
             }
             int counted = 0;
-            int round = -rules.warmUps();
+            String warmUp = warmSessions(targets, sessions, workload, rules);
+            int round = 0;
             for (; counted < rules.rounds() && round < 2 * rules.rounds(); round++) {
                 Optional<OtherWork> before = rules.othersShare() < 1 ? machine.apply(targets) : Optional.empty();
                 for (int turn : order(targets.size(), round)) {
@@ -99,15 +101,49 @@ public final class BenchRounds {
                 double others = before.isEmpty()
                         ? 0
                         : machine.apply(targets).orElseThrow().shareSince(before.get());
-                boolean counts = round >= 0 && others <= rules.othersShare();
+                boolean counts = others <= rules.othersShare();
                 endRound(sessions, counts);
                 counted += counts ? 1 : 0;
             }
             for (int i = 0; i < sessions.size() && counted > 0; i++) {
                 comparison.add(i, sessions.get(i).totals());
             }
-            summaries.add(summary(workload, rules, counted, round - counted));
+            summaries.add(summary(workload, rules, warmUp, counted, round - counted));
         }
+    }
+
+    /** Runs a workload's own warm-up, and keeps the measures of its first round. Returns its part of the summary. */
+    private String warmSessions(List<Target> targets, List<Workload.Session> sessions, Workload workload, Rules rules)
+            throws Exception {
+        boolean settles = rules.maxSettling() > 0
+                && targets.stream().noneMatch(it -> it.pids().isEmpty());
+        JitWatch compilers = new JitWatch();
+        int done = 0;
+        for (; ; done++) {
+            if (settles) {
+                compilers.add(
+                        targets.stream().map(it -> it.stats().orElseThrow()).toList());
+            }
+            int extra = done - rules.warmUps();
+            if (extra >= 0 && (!settles || extra == rules.maxSettling() || compilers.isSettled())) {
+                break;
+            }
+            for (int turn : order(targets.size(), extra)) {
+                begin(extra < 0, workload.name() + " on " + targets.get(turn).name());
+                sessions.get(turn).turn(progress);
+            }
+            for (int i = 0; i < sessions.size(); i++) {
+                List<Measure> measures = sessions.get(i).endRound(false);
+                if (done == 0) {
+                    comparison.add(i, Measure.ofFirstRound(workload.name(), measures));
+                }
+            }
+        }
+        String text = done == 0 ? "" : " after " + done + " to warm up";
+        if (rules.maxSettling() == 0 || compilers.isSettled()) {
+            return text;
+        }
+        return text + (settles ? " (the compilers had not settled)" : " (--settle needs the brokers' process ids)");
     }
 
     private void endRound(List<Workload.Session> sessions, boolean counts) throws Exception {
@@ -127,11 +163,8 @@ public final class BenchRounds {
         }
     }
 
-    private static String summary(Workload workload, Rules rules, int counted, int disturbed) {
-        String text = (counted == 0 ? "No undisturbed round" : counted) + " of " + workload.name();
-        if (rules.warmUps() > 0) {
-            text += " after " + rules.warmUps() + " to warm up";
-        }
+    private static String summary(Workload workload, Rules rules, String warmUp, int counted, int disturbed) {
+        String text = (counted == 0 ? "No undisturbed round" : counted) + " of " + workload.name() + warmUp;
         if (disturbed > 0) {
             text += " (" + disturbed + " left out, as others used more than " + Report.number(100 * rules.othersShare())
                     + " % of the machine's CPU)";

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
+import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
  * Compares the reactive client with a tuned kafka-clients: rate, CPU and allocation per record, acknowledgement latency, and the cost
@@ -28,7 +29,7 @@ final class ClientsWorkload implements Workload.OneShot {
     private static final long MAX_LATENCY_NS = 60_000_000_000L;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-    private enum Contestant {
+    enum Contestant {
         TAILRACE,
         KAFKA;
 
@@ -37,7 +38,7 @@ final class ClientsWorkload implements Workload.OneShot {
         }
     }
 
-    private interface Work {
+    interface Work {
         void run() throws Exception;
     }
 
@@ -123,7 +124,7 @@ final class ClientsWorkload implements Workload.OneShot {
 
     private static void write(RecordClient client, String topic, int records, byte[] value) throws Exception {
         for (int i = 0; i < records; i++) {
-            client.send(topic, value);
+            client.send(new ProducerRecord<>(topic, value), () -> {});
         }
         client.flush();
     }
@@ -134,13 +135,12 @@ final class ClientsWorkload implements Workload.OneShot {
             if (i % PACED_PER_MS == 0) {
                 LockSupport.parkNanos(beginNs + TimeUnit.MILLISECONDS.toNanos(i / PACED_PER_MS) - System.nanoTime());
             }
-            client.send(topic, value);
+            client.send(new ProducerRecord<>(topic, value), () -> {});
         }
         client.flush();
     }
 
-    private static void cost(List<Measure> found, String what, Contestant contestant, int records, Work work)
-            throws Exception {
+    static void cost(List<Measure> found, String what, Contestant contestant, int records, Work work) throws Exception {
         double cpuS = own().busyS();
         long bytes = THREADS.getTotalThreadAllocatedBytes();
         long beginNs = System.nanoTime();

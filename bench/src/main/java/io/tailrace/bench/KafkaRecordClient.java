@@ -52,11 +52,12 @@ final class KafkaRecordClient implements RecordClient {
     }
 
     @Override
-    public void send(String topic, byte[] value) {
-        var unused = producer.send(new ProducerRecord<>(topic, value), (written, failure) -> {
+    public void send(ProducerRecord<byte[], byte[]> record, Runnable onResult) {
+        var unused = producer.send(record, (written, failure) -> {
             if (failure != null) {
                 refusal.set(failure);
             }
+            onResult.run();
         });
     }
 

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -24,8 +24,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 final class ReactiveRecordClient implements RecordClient {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
-    private static final int MAX_PENDING_BYTES = 32 << 20;
-    private static final int RECORD_OVERHEAD_BYTES = 64;
+    static final int MAX_PENDING_BYTES = 32 << 20;
+    /** Covers the client's own overhead, and a short key. */
+    static final int RECORD_OVERHEAD_BYTES = 64;
 
     private final Vertx vertx = Vertx.vertx();
     private final TailraceClient client;
@@ -33,8 +34,9 @@ final class ReactiveRecordClient implements RecordClient {
     private final Consumer<byte[], byte[]> consumer;
     private final List<Cancellable> members = new ArrayList<>();
 
-    /** The free part of the producer's buffer. Unlike Kafka's producer, this one fails a send instead of blocking. */
-    private final Semaphore room = new Semaphore(MAX_PENDING_BYTES);
+    private final AtomicLong finishedBytes = new AtomicLong();
+    private long sentBytes;
+    private long seenFinishedBytes;
 
     private final AtomicReference<Throwable> refusal = new AtomicReference<>();
 
@@ -45,19 +47,42 @@ final class ReactiveRecordClient implements RecordClient {
     }
 
     @Override
-    public void send(String topic, byte[] value) throws InterruptedException {
-        int bytes = value.length + RECORD_OVERHEAD_BYTES;
-        room.acquire(bytes);
-        producer.send(new ProducerRecord<>(topic, value)).subscribe().with(written -> room.release(bytes), failure -> {
+    public void send(ProducerRecord<byte[], byte[]> record, Runnable onResult) throws InterruptedException {
+        int bytes = record.value().length + RECORD_OVERHEAD_BYTES;
+        sentBytes += bytes;
+        awaitPendingAtMost(MAX_PENDING_BYTES);
+        producer.send(record).subscribe().with(written -> finish(bytes, onResult), failure -> {
             refusal.set(failure);
-            room.release(bytes);
+            finish(bytes, onResult);
         });
+    }
+
+    private void finish(int bytes, Runnable onResult) {
+        finishedBytes.addAndGet(bytes);
+        onResult.run();
+    }
+
+    /**
+     * Blocks as Kafka's producer does, where this one would fail the send. It polls, because a semaphore could wake the
+     * sender for each record, while Kafka's buffer wakes it once for a batch.
+     */
+    private void awaitPendingAtMost(long bytes) throws InterruptedException {
+        while (sentBytes - seenFinishedBytes > bytes) {
+            seenFinishedBytes = finishedBytes.get();
+            if (sentBytes - seenFinishedBytes > bytes) {
+                Thread.sleep(1);
+            }
+        }
+    }
+
+    @Override
+    public void sendAll(Iterable<ProducerRecord<byte[], byte[]>> records) {
+        producer.sendAll(Multi.createFrom().iterable(records)).await().atMost(TIMEOUT);
     }
 
     @Override
     public void flush() throws InterruptedException {
-        room.acquire(MAX_PENDING_BYTES);
-        room.release(MAX_PENDING_BYTES);
+        awaitPendingAtMost(0);
         if (refusal.get() != null) {
             throw new IllegalStateException("a record was not written", refusal.get());
         }

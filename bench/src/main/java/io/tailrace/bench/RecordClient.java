@@ -1,11 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.bench;
 
+import org.apache.kafka.clients.producer.ProducerRecord;
+
 /** A client library under test. Each method except {@link #send} blocks until its work is complete. */
 interface RecordClient extends AutoCloseable {
 
     /** Sends a record. It blocks only while the client's buffer is full. */
-    void send(String topic, byte[] value) throws Exception;
+    void send(ProducerRecord<byte[], byte[]> record, Runnable onResult) throws Exception;
+
+    /** Writes the records in the client's best way. */
+    default void sendAll(Iterable<ProducerRecord<byte[], byte[]>> records) throws Exception {
+        for (ProducerRecord<byte[], byte[]> record : records) {
+            send(record, () -> {});
+        }
+        flush();
+    }
 
     /** Waits for the results of all sends, and throws if one has failed. */
     void flush() throws Exception;

@@ -66,12 +66,12 @@ public final class Suite {
 
     /**
      * Returns the workloads that run by default against brokers that are already running. This excludes the
-     * {@linkplain Workload#isPaired paired} workloads, because they take long, and {@code cold}.
+     * {@linkplain Workload#isPaired paired} workloads, because they take long, {@code cold} and {@code sends}.
      */
     public static List<String> forRunningBrokers() {
         return all(1).entrySet().stream()
-                .filter(entry ->
-                        !entry.getValue().get().isPaired() && !entry.getKey().equals(COLD))
+                .filter(entry -> !entry.getValue().get().isPaired()
+                        && !List.of(COLD, "sends").contains(entry.getKey()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -155,6 +155,7 @@ public final class Suite {
         all.put("groups.members", () -> new GroupMembersWorkload(records(5_000, scale)));
         all.put("groups.many", () -> new GroupListWorkload(records(15_000, scale)));
         all.put("clients", () -> new ClientsWorkload(records(1_000_000, scale), seconds(10, scale) * 1_000));
+        all.put("sends", () -> new SendsWorkload(records(1_000_000, scale)));
         all.put(
                 "replicated.produce",
                 () -> new ProduceWorkload(

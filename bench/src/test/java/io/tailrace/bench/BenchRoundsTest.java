@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class BenchRoundsTest {
 
@@ -46,7 +48,7 @@ class BenchRoundsTest {
             comparison, Progress.silent(), targets -> Optional.of(new OtherWork(1, machineS, 0, nowNs)));
 
     private void run(int measured, int warmUps) throws Exception {
-        rounds.run(List.of(OURS, THEIRS), workload, new BenchRounds.Rules(measured, warmUps, 0.05));
+        rounds.run(List.of(OURS, THEIRS), workload, new BenchRounds.Rules(measured, warmUps, 0, 0.05));
     }
 
     @Test
@@ -86,6 +88,28 @@ class BenchRoundsTest {
         run(1, 2);
         assertThat(comparison.rows().get("work.round").samples()).containsExactly(List.of(5.0), List.of(6.0));
         assertThat(rounds.summary()).isEqualTo("1 of work after 2 to warm up");
+        assertThat(comparison.rows().get("work.first.round").samples()).containsExactly(List.of(1.0), List.of(2.0));
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void reportsAWarmUpThatEndsBeforeTheCompilersHaveSettled() throws Exception {
+        Target self = OURS.withPids(List.of(ProcessHandle.current().pid()));
+
+        rounds.run(List.of(self), workload, new BenchRounds.Rules(1, 1, 2, 1));
+
+        assertThat(rounds.summary()).isEqualTo("1 of work after 3 to warm up (the compilers had not settled)");
+    }
+
+    @Test
+    void compilersHaveSettledWhenTheyWereQuietOnAllSidesForSeveralRounds() {
+        JitWatch compilers = new JitWatch();
+        for (int round = 0; round < 20; round++) {
+            compilers.add(
+                    List.of(new ProcessStats(round, 0, 0, 0), new ProcessStats(round, 0.5 * Math.min(round, 8), 0, 0)));
+
+            assertThat(compilers.isSettled()).isEqualTo(round >= 8 + JitWatch.WINDOW_ROUNDS);
+        }
     }
 
     @Test

@@ -111,6 +111,10 @@ public final class BenchCommand {
                         "the warm-up rounds of each paired workload (default: 30; 6 of flood, 2 of bytes). Before other workloads"
                                 + " they end when one costs as much as the last (default: at most 5; 1 on running brokers)"),
                 Option.of(
+                        "--settle",
+                        "N",
+                        "up to this many further warm-up rounds of each paired workload, until all brokers have finished compiling (default: 0)"),
+                Option.of(
                         "--disturbed",
                         "PERCENT",
                         "discard a round in which other processes used more CPU (default: 5; 100 for paired workloads"
@@ -248,6 +252,7 @@ public final class BenchCommand {
                 call.has("--only") ? call.items("--only") : workloads,
                 call.number("--rounds"),
                 call.number("--warm"),
+                call.number("--settle").orElse(0),
                 call.has("--disturbed")
                         ? OptionalDouble.of(call.decimal("--disturbed", 0) / 100)
                         : OptionalDouble.empty(),

@@ -24,7 +24,7 @@ final class GatewayBenchCommand {
             List.of("--http", "--self", "--pid", "--full-rate", "--linger", "--compress");
 
     private static final List<String> PEER_OPTIONS =
-            List.of("--rounds", "--warm", "--broadcasts", "--option", "--cores", "--dir", "--tls");
+            List.of("--rounds", "--warm", "--settle", "--broadcasts", "--option", "--cores", "--dir", "--tls");
 
     private GatewayBenchCommand() {}
 
@@ -41,7 +41,7 @@ final class GatewayBenchCommand {
                         + " record fails the run. Each client takes an open file in this process and one in the broker: see ulimit -n."
                         + " With --peer, it instead starts this build and the peers on loopback, and compares them in"
                         + " alternating rounds of " + String.join(", ", PeerBench.defaults())
-                        + ", or with --only of handshakes. That needs Linux.",
+                        + ", or with --only of handshakes or failover. That needs Linux.",
                 GatewayBenchCommand::run,
                 Option.of("--http", "HOST:PORT", "the gateway (default: localhost:8080)"),
                 Option.of(
@@ -53,7 +53,7 @@ final class GatewayBenchCommand {
                 Option.of(
                         "--clients",
                         "N",
-                        "the number of WebSockets (default: 10000; with --peer, 1000 in handshakes, and otherwise 5000 except in idle)"),
+                        "the number of WebSockets (default: 10000; with --peer, 1000 in handshakes, 6000 in failover, and otherwise 5000 except in idle)"),
                 Option.of(
                         "--rate",
                         "N",
@@ -78,11 +78,15 @@ final class GatewayBenchCommand {
                 Option.of(
                         "--rounds",
                         "N",
-                        "with --peer: the measured rounds (default: 8; 6 of storm and handshakes, 3 of idle)"),
+                        "with --peer: the measured rounds (default: 8; 6 of storm and handshakes, 3 of idle and failover)"),
                 Option.of(
                         "--warm",
                         "N",
-                        "with --peer: the warm-up rounds (default: 12; 2 of storm; 0 of handshakes; idle has none)"),
+                        "with --peer: the warm-up rounds (default: 12; 2 of storm; 1 of failover; 0 of handshakes; idle has none)"),
+                Option.of(
+                        "--settle",
+                        "N",
+                        "with --peer: up to this many further warm-up rounds of broadcast and keyed, until all servers have finished compiling (default: 0)"),
                 Option.of("--broadcasts", "N", "with --peer: messages a second in broadcast (default: 8)"),
                 Option.of(
                         "-o --option", "KEY=VALUE", "with --peer: a setting for every Tailrace node; may be repeated"),
@@ -91,7 +95,7 @@ final class GatewayBenchCommand {
                         "LIST",
                         "with --peer: the cores of the servers, such as 0,2-3, or 'all' to share them with the load (default: half)"),
                 Option.of("--dir", "FOLDER", "with --peer: the parent of the servers' data (default: /var/tmp)"),
-                Option.flag("--tls", "with --peer: clients connect with TLS, each time by a full handshake"),
+                Option.flag("--tls", "with --peer: clients connect with TLS, by a full handshake except in failover"),
                 Option.flag("--json", "print JSON"));
     }
 
@@ -124,6 +128,7 @@ final class GatewayBenchCommand {
                             call.number("--clients"),
                             call.number("--rounds"),
                             call.number("--warm"),
+                            call.number("--settle").orElse(0),
                             decimal(call, "--seconds"),
                             decimal(call, "--rate"),
                             decimal(call, "--broadcasts")),

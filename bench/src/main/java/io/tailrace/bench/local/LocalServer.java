@@ -9,6 +9,7 @@ import io.tailrace.bench.Target;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * One process of any server, with an empty folder and free ports on loopback. When this object is closed or the bench
- * exits, the process is killed and its files are deleted.
+ * One process of any server, or a cluster of Tailrace, with an empty folder and free ports on loopback. When this object is closed or the bench
+ * exits, the processes are killed and their files are deleted.
  */
 public final class LocalServer implements AutoCloseable {
 
@@ -51,12 +52,16 @@ public final class LocalServer implements AutoCloseable {
     private final Cleanup cleanup = new Cleanup();
     private final ExitHook exitHook;
     private final Optional<LocalCertificate> certificate;
-    private long pid;
+    private final List<StartedBroker> running = new ArrayList<>();
 
     /** Creates the folder and picks the ports. It starts nothing. */
     public LocalServer(Place place) throws IOException, InterruptedException {
+        this(place, 1);
+    }
+
+    public LocalServer(Place place, int nodes) throws IOException, InterruptedException {
         cores = place.cores();
-        layout = Layout.find(1, HOST, false, new HashSet<>());
+        layout = Layout.find(nodes, HOST, false, new HashSet<>());
         folder = Files.createTempDirectory(place.parent().toAbsolutePath(), "tailrace-bench-");
         cleanup.add(() -> OwnBrokers.deleteFolder(folder));
         exitHook = new ExitHook(cleanup, folder);
@@ -83,6 +88,19 @@ public final class LocalServer implements AutoCloseable {
         return nativePort() + 1;
     }
 
+    /** Returns that port of each running node. */
+    public List<Integer> httpPorts() {
+        return layout.firstPorts().stream()
+                .limit(running.size())
+                .map(first -> first + 1)
+                .toList();
+    }
+
+    /** Sends SIGKILL to the running node with the highest id, and waits for its exit. */
+    public void killLastNode() throws InterruptedException {
+        running.removeLast().kill();
+    }
+
     /** Starts a program without waiting until it is ready. */
     public void start(String... command) throws IOException {
         launch(StartScript.of(
@@ -91,14 +109,22 @@ public final class LocalServer implements AutoCloseable {
                 Stream.concat(cores.prefix().stream(), Stream.of(command)).toList()));
     }
 
-    /** Starts a Tailrace node without waiting until it is ready. Returns the target to which Kafka clients connect. */
+    /** Starts the Tailrace nodes without waiting until they are ready. Returns the target to which Kafka clients connect. */
     public Target start(TailraceNode build, Map<String, String> settings) throws IOException, InterruptedException {
         Map<String, String> all = new LinkedHashMap<>(settings);
         all.put("http.host", HOST);
-        all.put("http.port", Integer.toString(httpPort()));
         certificate.ifPresent(
                 it -> it.settings("keystore").forEach((key, value) -> all.put("listener.name.http." + key, value)));
-        return launch(build.prepare(folder, layout, 1, all, cores));
+        List<Target> nodes = new ArrayList<>();
+        for (int id : layout.ids()) {
+            all.put("http.port", Integer.toString(layout.firstPorts().get(id - 1) + 1));
+            nodes.add(launch(build.prepare(Files.createDirectories(folderOf(id)), layout, id, all, cores)));
+        }
+        return nodes.getFirst();
+    }
+
+    private Path folderOf(int id) {
+        return layout.isCluster() ? folder.resolve("node" + id) : folder;
     }
 
     private Target launch(String script) throws IOException {
@@ -110,7 +136,7 @@ public final class LocalServer implements AutoCloseable {
             }
             StartedBroker started = StartedBroker.start(target, false);
             cleanup.add(started::kill);
-            pid = started.pid();
+            running.add(started);
         }
         return target;
     }
@@ -131,21 +157,28 @@ public final class LocalServer implements AutoCloseable {
     }
 
     public boolean isAlive() {
-        return ProcessHandle.of(pid).isPresent();
+        return running.stream().allMatch(it -> ProcessHandle.of(it.pid()).isPresent());
     }
 
-    /** Returns the last lines of the process's output. */
+    /** Returns the last lines of each process's output. */
     public String log() throws IOException {
-        return OwnBrokers.lastLines(folder);
+        List<String> logs = new ArrayList<>();
+        for (int id : layout.ids()) {
+            logs.add(OwnBrokers.lastLines(folderOf(id)));
+        }
+        return String.join("\n\n", logs);
     }
 
     /** Returns the cores on which the process may run. */
     public Set<Integer> cores() throws IOException {
-        return Cores.allowed(pid);
+        return Cores.allowed(running.getFirst().pid());
     }
 
     public ProcessStats stats() {
-        return ProcessStats.read(pid);
+        return running.stream()
+                .map(it -> ProcessStats.read(it.pid()))
+                .reduce(ProcessStats::plus)
+                .orElseThrow();
     }
 
     @Override

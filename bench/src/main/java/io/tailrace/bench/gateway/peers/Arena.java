@@ -5,7 +5,9 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.tailrace.bench.BenchRounds;
 import io.tailrace.bench.Cleanup;
 import io.tailrace.bench.Comparison;
+import io.tailrace.bench.JitWatch;
 import io.tailrace.bench.Measure;
+import io.tailrace.bench.ProcessStats;
 import io.tailrace.bench.local.LocalServer;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -53,7 +55,12 @@ final class Arena implements AutoCloseable {
 
     /** Starts one side's server, which runs until {@code owner} is closed. */
     Audience start(int side, PushServer.Use use, int clients, Cleanup owner) throws Exception {
-        return new Audience(contenders.get(side), use, clients, place, poller, owner);
+        return start(side, use, 1, clients, owner);
+    }
+
+    /** Starts a cluster, which only Tailrace supports. */
+    Audience start(int side, PushServer.Use use, int nodes, int clients, Cleanup owner) throws Exception {
+        return new Audience(contenders.get(side), use, clients, new LocalServer(place, nodes), poller, owner);
     }
 
     /** Starts all servers. Connect no client before, because nothing responds to its pings while a server starts. */
@@ -79,6 +86,39 @@ final class Arena implements AutoCloseable {
                 }
             }
         }
+    }
+
+    /** Warms the servers up, and goes on for up to {@code maxSettling} rounds while one compiles. Keeps the measures of the first round. */
+    void warmUp(String name, List<Audience> servers, int warmUps, int maxSettling, Turn turn) throws Exception {
+        JitWatch compilers = new JitWatch();
+        compilers.add(stats(servers));
+        int done = 0;
+        for (; done < warmUps || (done - warmUps < maxSettling && !compilers.isSettled()); done++) {
+            err.println(
+                    "  warm-up " + (done + 1) + (done < warmUps ? " of " + warmUps : ", until the compilers settle"));
+            for (int side : BenchRounds.order(sideCount(), done - warmUps)) {
+                List<Measure> measures = turn.run(side);
+                if (done == 0) {
+                    comparison.add(side, Measure.ofFirstRound(name, measures));
+                }
+            }
+            compilers.add(stats(servers));
+        }
+        for (int side = 0; side < sideCount() && done > 0; side++) {
+            comparison.add(
+                    side,
+                    List.of(
+                            new Measure(name + ".warm_up.rounds", done, "count"),
+                            new Measure(name + ".warm_up.jit", compilers.percent(side), "%")));
+        }
+    }
+
+    private static List<ProcessStats> stats(List<Audience> servers) throws IOException {
+        List<ProcessStats> all = new ArrayList<>();
+        for (Audience server : servers) {
+            all.add(server.stats());
+        }
+        return all;
     }
 
     Comparison comparison() {

@@ -42,17 +42,11 @@ final class Audience {
     private long published;
 
     /** Starts the server, and signs the tokens. The subscribers do not connect yet. */
-    Audience(
-            Contender contender,
-            PushServer.Use use,
-            int clients,
-            LocalServer.Place place,
-            Poller poller,
-            Cleanup cleanup)
+    Audience(Contender contender, PushServer.Use use, int clients, LocalServer process, Poller poller, Cleanup cleanup)
             throws Exception {
         this.poller = poller;
         tally = new Subscriber.Tally(contender.name());
-        process = new LocalServer(place);
+        this.process = process;
         cleanup.add(process::close);
         server = contender.starter().start(process, use);
         cleanup.add(server::close);
@@ -75,10 +69,10 @@ final class Audience {
         awaitLive();
     }
 
-    /** Connects all subscribers at once, and returns how long each took to be subscribed and have all its messages. */
-    Histogram connectAtOnce() throws IOException {
+    /** Connects these subscribers at once, and returns how long each took to be subscribed and have all its messages. */
+    Histogram connectAtOnce(List<Subscriber> absent) throws IOException {
         long startNs = System.nanoTime();
-        for (Subscriber subscriber : subscribers) {
+        for (Subscriber subscriber : absent) {
             subscriber.connect();
             if (subscriber.id() % CONNECTS_PER_POLL == 0) {
                 poller.pollNow();
@@ -86,8 +80,29 @@ final class Audience {
         }
         awaitLive();
         Histogram tookNs = new Histogram(3);
-        subscribers.forEach(subscriber -> tookNs.recordValue(subscriber.progressNs() - startNs));
+        absent.forEach(subscriber -> tookNs.recordValue(subscriber.progressNs() - startNs));
         return tookNs;
+    }
+
+    List<Subscriber> subscribers() {
+        return subscribers;
+    }
+
+    /** Assigns these subscribers to the running nodes in turn, as a load balancer does. They keep their TLS sessions. */
+    void spreadOverNodes(List<Subscriber> absent) {
+        List<Integer> ports = process.httpPorts();
+        for (int i = 0; i < absent.size(); i++) {
+            absent.get(i).moveTo(ports.get(i % ports.size()));
+        }
+    }
+
+    void killLastNode() throws InterruptedException {
+        process.killLastNode();
+    }
+
+    long fullHandshakes() {
+        ClientTls.Shared tls = server.endpoint().tls();
+        return tls == null ? 0 : tls.fullHandshakes().get();
     }
 
     /** Opens a WebSocket that belongs to no subscriber, and resets it. */

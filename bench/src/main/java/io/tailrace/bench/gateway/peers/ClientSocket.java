@@ -59,6 +59,12 @@ final class ClientSocket {
                     (request + "\n").replace("\n", "\r\n"),
                     certificate == null ? null : ClientTls.Shared.trusting(certificate));
         }
+
+        /** Returns the endpoint of one node, for a page that keeps its TLS session. */
+        Endpoint forPage(int page, int port) {
+            return new Endpoint(
+                    new InetSocketAddress(LocalServer.HOST, port), request, tls == null ? null : tls.forPage(page));
+        }
     }
 
     interface Listener {

@@ -37,10 +37,9 @@ record Deliveries(String name, PushServer.Use use, int clients, double ratePerS)
             audience.connect();
             audience.awaitQuiet();
         }
-        arena.rounds(
-                sizes.warmUps().orElse(12),
-                sizes.rounds().orElse(8),
-                side -> turn(audiences.get(side), sizes.turnNs(2)));
+        Arena.Turn turn = side -> turn(audiences.get(side), sizes.turnNs(2));
+        arena.warmUp(name, audiences, sizes.warmUps().orElse(12), sizes.maxSettling(), turn);
+        arena.rounds(0, sizes.rounds().orElse(8), turn);
     }
 
     private List<Measure> turn(Audience audience, long turnNs) throws Exception {

@@ -40,6 +40,11 @@ record HttpBackend(String origin, @Nullable SSLSocketFactory tls, String header,
         return (server.certificate().isPresent() ? "https://" : "http://") + LocalServer.HOST + ":" + server.httpPort();
     }
 
+    /** Returns the client of another node of the same cluster. */
+    HttpBackend at(int port) {
+        return new HttpBackend(origin.substring(0, origin.lastIndexOf(':') + 1) + port, tls, header, credential);
+    }
+
     String get(String path) throws IOException {
         return response(open(path));
     }

@@ -23,6 +23,7 @@ public final class PeerBench {
 
     private static final String STORM = "storm";
     private static final String HANDSHAKES = "handshakes";
+    private static final String FAILOVER = "failover";
     private static final Map<String, PeerWorkload> WORKLOADS = new LinkedHashMap<>();
 
     static {
@@ -31,6 +32,7 @@ public final class PeerBench {
         WORKLOADS.put("keyed", Deliveries::keyed);
         WORKLOADS.put(STORM, Storm::run);
         WORKLOADS.put(HANDSHAKES, Handshakes::run);
+        WORKLOADS.put(FAILOVER, Failover::run);
     }
 
     private PeerBench() {}
@@ -61,7 +63,9 @@ public final class PeerBench {
 
     /** Returns the workloads that run if the user names none. */
     public static List<String> defaults() {
-        return names().stream().filter(name -> !name.equals(HANDSHAKES)).toList();
+        return names().stream()
+                .filter(name -> !name.equals(HANDSHAKES) && !name.equals(FAILOVER))
+                .toList();
     }
 
     /** Blocks until all workloads are done. Without JSON, it prints each table as soon as it is complete. */
@@ -120,8 +124,14 @@ public final class PeerBench {
                 TailraceServer.contender(TailraceNode.ours(), plan.settings()).named("Tailrace"));
         for (String text : plan.peers()) {
             PeerOption peer = PeerOption.parse(text);
+            String kind = peer.location().split(":", 2)[0];
+            if (plan.workloads().contains(FAILOVER)
+                    && List.of("centrifugo", "nats").contains(kind)) {
+                throw new IllegalArgumentException(
+                        "failover compares only builds of Tailrace; leave out the peer " + kind);
+            }
             Contender found =
-                    switch (peer.location().split(":", 2)[0]) {
+                    switch (kind) {
                         case "centrifugo" -> CentrifugoServer.contender(program(peer.location()));
                         case "nats" -> NatsServer.contender(program(peer.location()));
                         default -> TailraceServer.contender(TailraceNode.find(peer.location(), err), plan.settings());

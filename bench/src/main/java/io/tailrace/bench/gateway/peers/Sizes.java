@@ -7,6 +7,7 @@ import java.util.OptionalInt;
 /**
  * The sizes that the user has chosen. Where one is empty, each workload uses its default.
  *
+ * @param maxSettling the most further warm-up rounds, which run while a server compiles
  * @param seconds the length of a turn
  * @param keyedPerS the messages per second in the workload {@code keyed}
  */
@@ -14,13 +15,15 @@ public record Sizes(
         OptionalInt clients,
         OptionalInt rounds,
         OptionalInt warmUps,
+        int maxSettling,
         OptionalDouble seconds,
         OptionalDouble keyedPerS,
         OptionalDouble broadcastsPerS) {
 
     public Sizes {
-        if (clients.orElse(1) < 1 || rounds.orElse(1) < 1 || warmUps.orElse(0) < 0) {
-            throw new IllegalArgumentException("--clients and --rounds must be above 0, and --warm at least 0");
+        if (clients.orElse(1) < 1 || rounds.orElse(1) < 1 || warmUps.orElse(0) < 0 || maxSettling < 0) {
+            throw new IllegalArgumentException(
+                    "--clients and --rounds must be above 0, and --warm and --settle at least 0");
         }
         if (!(seconds.orElse(1) > 0 && keyedPerS.orElse(1) > 0 && broadcastsPerS.orElse(1) > 0)) {
             throw new IllegalArgumentException("--seconds, --rate and --broadcasts must be above 0");

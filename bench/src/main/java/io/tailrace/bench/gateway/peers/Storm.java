@@ -47,7 +47,7 @@ final class Storm {
         audience.awaitQuiet();
 
         TurnCost cost = new TurnCost(audience);
-        Histogram tookNs = audience.connectAtOnce();
+        Histogram tookNs = audience.connectAtOnce(audience.subscribers());
         List<Measure> measures = new ArrayList<>(List.of(
                 new Measure(name + ".all_live", tookNs.getMaxValue() / 1e6, "ms"),
                 new Measure(name + ".half_live", tookNs.getValueAtPercentile(50) / 1e6, "ms")));

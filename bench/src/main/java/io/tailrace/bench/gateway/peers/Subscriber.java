@@ -30,7 +30,7 @@ final class Subscriber implements ClientSocket.Listener {
     private final int key;
     private final Poller poller;
     private final Tally tally;
-    private final ClientSocket.Endpoint endpoint;
+    private ClientSocket.Endpoint endpoint;
     private final PushServer.Protocol protocol;
     private @Nullable ClientSocket socket;
     private boolean awaitsRetry;
@@ -63,6 +63,11 @@ final class Subscriber implements ClientSocket.Listener {
     /** Returns the time of the last message or of the subscription's confirmation, whichever came later. */
     long progressNs() {
         return progressNs;
+    }
+
+    /** Makes later connections use this port, and resume the TLS session of the one before. */
+    void moveTo(int port) {
+        endpoint = endpoint.forPage(id, port);
     }
 
     void connect() {

@@ -30,7 +30,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** A Tailrace node with logins and access rules, as in the chat tutorial. One topic has all messages. */
+/** A Tailrace node or cluster with logins and access rules, as in the chat tutorial. One topic has all messages. */
 final class TailraceServer implements PushServer {
 
     private static final String BACKEND = "backend";
@@ -85,9 +85,11 @@ final class TailraceServer implements PushServer {
         all.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
         all.put("super.users", "User:ANONYMOUS");
         Target node = process.start(build, all);
-        process.await(() -> backend.get("/readyz"));
+        for (int port : process.httpPorts()) {
+            process.await(() -> backend.at(port).get("/readyz"));
+        }
         createBackendUser(node, password);
-        topic = Clients.createTopic(node, partitions, Map.of());
+        topic = Clients.createTopic(node, partitions, node.nodes(), Map.of());
         signing = new JsonObject(process.await(() -> backend.post("/v1/tokens/key", "{}")));
     }
 

@@ -33,7 +33,7 @@ class ClientSocketTest implements ClientSocket.Listener {
 
     @Test
     @Timeout(120)
-    void exchangesMessagesOfSeveralRecordsOverTls(@TempDir Path dir) throws Exception {
+    void exchangesMessagesOfSeveralRecordsOverTlsAndResumesTheSessionOfAPage(@TempDir Path dir) throws Exception {
         try (LocalServer server = new LocalServer(new LocalServer.Place(dir, CoreSplit.of("all"), true));
                 Poller poller = new Poller()) {
             String pem = server.certificate().orElseThrow().pem().toString();
@@ -56,6 +56,20 @@ class ClientSocketTest implements ClientSocket.Listener {
             socket.reset();
 
             assertThat(received).containsExactly("abc".repeat(100_000));
+
+            ClientSocket.Endpoint anybody = ClientSocket.Endpoint.of(server, "/");
+            ClientSocket.Endpoint page = anybody.forPage(0, server.httpPort());
+            List<Long> fullHandshakes = new ArrayList<>();
+            for (ClientSocket.Endpoint next :
+                    List.of(anybody, anybody, page, anybody.forPage(1, server.httpPort()), page)) {
+                isOpen = false;
+                ClientSocket again = new ClientSocket(poller, next, this);
+                again.connect();
+                pollUntil(poller, () -> isOpen);
+                again.reset();
+                fullHandshakes.add(anybody.tls().fullHandshakes().get());
+            }
+            assertThat(fullHandshakes).containsExactly(1L, 2L, 3L, 4L, 4L);
         }
     }
 
