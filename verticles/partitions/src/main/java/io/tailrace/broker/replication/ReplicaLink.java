@@ -78,6 +78,9 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     private @Nullable FrameAssembler frames;
     private boolean closed;
 
+    /** True once a message has arrived, so the handshake's handlers have finished writing. */
+    private boolean isEstablished;
+
     private ReplicaLink(ChannelHandlerContext vertxHandler, @Nullable SslHandler handshaken, Owner owner) {
         this.vertxHandler = vertxHandler;
         this.handshaken = handshaken;
@@ -162,6 +165,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
             throw malformed;
         }
         owner.take(message, frame);
+        isEstablished = true;
     }
 
     /**
@@ -220,7 +224,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     }
 
     private void send(ReplicaMessage message, List<ByteBuffer> records, boolean isBorrowed, Runnable release) {
-        vertxHandler.executor().execute(() -> {
+        runOnLoop(() -> {
             try {
                 if (tls != null && ReplicaCodec.sizeBytes(message) <= MAX_JOINED_BYTES) {
                     writeEncrypted(tls, copy(message), List.of());
@@ -237,6 +241,14 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
             }
             release.run();
         });
+    }
+
+    private void runOnLoop(Runnable write) {
+        if (vertxHandler.executor().inEventLoop() && isEstablished) {
+            write.run();
+        } else {
+            vertxHandler.executor().execute(write);
+        }
     }
 
     /** Returns the last write, which completes after all others. */
