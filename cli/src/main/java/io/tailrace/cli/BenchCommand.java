@@ -36,6 +36,14 @@ public final class BenchCommand {
     private static final List<String> OWN_OPTIONS =
             List.of("--peer", "--nodes", "--delay", "--disk", "--tls", "--option", "--logs");
 
+    private static final String DESCRIPTION =
+            "Compares this Tailrace with Apache Kafka or other builds on this machine, or measures running brokers."
+                    + " Without --self and --against, it measures the broker at " + DEFAULT_ADDRESS
+                    + ". If there is none, or with --peer, it starts all brokers on free ports, empty disks and"
+                    + " cores of their own, and removes them at the end. The brokers take turns in each round, so"
+                    + " that background noise affects all of them. With a pid, it also measures the CPU, memory"
+                    + " and open files of that process.";
+
     private final Invocation call;
 
     private BenchCommand(Invocation call) {
@@ -44,15 +52,14 @@ public final class BenchCommand {
 
     /** Returns the definitions of the commands {@code bench} and {@code bench gateway}. */
     public static List<CommandSpec> specs() {
-        CommandSpec bench = new CommandSpec(
+        return List.of(spec(), GatewayBenchCommand.spec());
+    }
+
+    private static CommandSpec spec() {
+        return new CommandSpec(
                 "bench",
                 "",
-                "Compares this Tailrace with Apache Kafka or other builds on this machine, or measures running brokers."
-                        + " Without --self and --against, it measures the broker at " + DEFAULT_ADDRESS
-                        + ". If there is none, or with --peer, it starts all brokers on free ports, empty disks and"
-                        + " cores of their own, and removes them at the end. The brokers take turns in each round, so"
-                        + " that background noise affects all of them. With a pid, it also measures the CPU, memory"
-                        + " and open files of that process.",
+                DESCRIPTION,
                 call -> new BenchCommand(call).run(),
                 Option.of(
                         "--peer",
@@ -100,7 +107,7 @@ public final class BenchCommand {
                         "NAME",
                         "the workloads to run, of " + String.join(", ", Suite.names())
                                 + " (default: " + String.join(", ", Suite.forOwnBrokers())
-                                + "; on running brokers, all that are not paired)"),
+                                + "; on running brokers, all that are not paired, except cold and sends)"),
                 Option.of(
                         "--rounds",
                         "N",
@@ -125,7 +132,6 @@ public final class BenchCommand {
                         "--report",
                         "FILE",
                         "also write the page of figures to this file, as Markdown, after each workload"));
-        return List.of(bench, GatewayBenchCommand.spec());
     }
 
     private int run() throws Exception {
