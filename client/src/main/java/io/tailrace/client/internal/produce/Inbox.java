@@ -33,9 +33,6 @@ final class Inbox {
     /** Adds a record. Only this method is thread-safe. */
     void add(Outgoing record) {
         records.add(record);
-        if (bytesUntilWakeUp.get() <= 0) {
-            return; // the reader is scheduled, and rearms before it takes the records
-        }
         long before = bytesUntilWakeUp.getAndAdd(-record.sizeBytes);
         if (before > 0 && before <= record.sizeBytes) {
             own.runOnContext(go -> reader.run());

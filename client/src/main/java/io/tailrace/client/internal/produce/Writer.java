@@ -205,10 +205,7 @@ public final class Writer implements Lifecycle.Part {
 
     /** Returns false while a commit or a close waits, or if a wait could exhaust the buffer. */
     private boolean mayLinger() {
-        // A large buffer is drained by full batches, which never wait. Without a wait, each send could wake this
-        // context.
-        boolean isLarge = options.linger().isEmpty() && options.maxPendingBytes() >= 32L * options.maxBatchBytes();
-        return waitingForAll.isEmpty() && (isLarge || pendingBytes <= options.maxPendingBytes() / 2);
+        return waitingForAll.isEmpty() && pendingBytes <= options.maxPendingBytes() / 2;
     }
 
     private Future<TopicView> topic(String name) {

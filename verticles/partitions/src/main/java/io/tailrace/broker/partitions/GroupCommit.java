@@ -211,10 +211,7 @@ final class GroupCommit {
      * they follow each other closely, it gains more by accepting requests while another thread syncs.
      */
     private boolean isDiskQuickAndIdle() {
-        long idleNanos = System.nanoTime() - endedNanos;
-        // After a long pause, a request seldom arrives during the sync, so that may be slower.
-        return (averageNanos < MAX_IN_PLACE_NANOS && idleNanos > averageNanos)
-                || (averageNanos < 4 * MAX_IN_PLACE_NANOS && idleNanos > 8 * averageNanos);
+        return averageNanos < MAX_IN_PLACE_NANOS && System.nanoTime() - endedNanos > averageNanos;
     }
 
     private void timed(SyncTicket ticket) {

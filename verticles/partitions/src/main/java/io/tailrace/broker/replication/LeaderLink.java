@@ -62,11 +62,6 @@ final class LeaderLink {
     private boolean isClosed;
     private long timerId = -1;
 
-    /** When the timer fires. It outlives a response, because a timer for each fetch costs more than a rare idle check. */
-    private long alarmMs = Long.MAX_VALUE;
-
-    private long silenceLimitMs;
-
     private long extraTimeoutMs;
     private int maxResponseBytes = ReplicaServerVerticle.MAX_BYTES / 4;
 
@@ -92,8 +87,7 @@ final class LeaderLink {
         inFlight = answer;
         activeMs = SteadyClock.nowMs();
         firstByteMs = -1;
-        silenceLimitMs = timeoutMs + extraTimeoutMs;
-        watch();
+        watch(timeoutMs + extraTimeoutMs);
         send(new ReplicaMessage.Fetch(
                 request.followerId(),
                 request.brokerEpoch(),
@@ -104,20 +98,10 @@ final class LeaderLink {
         return answer.future();
     }
 
-    private void watch() {
-        if (alarmMs <= activeMs + silenceLimitMs) {
-            return;
-        }
-        vertx.cancelTimer(timerId);
-        alarmMs = activeMs + silenceLimitMs;
-        timerId = vertx.setTimer(Math.max(1, alarmMs - SteadyClock.nowMs()), fired -> {
-            alarmMs = Long.MAX_VALUE;
-            if (inFlight == null) {
-                return;
-            }
-            long timeoutMs = silenceLimitMs;
+    private void watch(long timeoutMs) {
+        timerId = vertx.setTimer(Math.max(1, activeMs + timeoutMs - SteadyClock.nowMs()), fired -> {
             if (SteadyClock.nowMs() - activeMs < timeoutMs) {
-                watch();
+                watch(timeoutMs);
                 return;
             }
             if (extraTimeoutMs > 0) {
@@ -213,6 +197,7 @@ final class LeaderLink {
                 broken(new IOException("node " + leaderId + " sent an unexpected message"));
             } else {
                 inFlight = null;
+                vertx.cancelTimer(timerId);
                 onResponse(frame.readableBytes());
                 receivedBytes += frame.readableBytes();
                 if (receivedBytes >= maxConnectionBytes) {
@@ -250,7 +235,6 @@ final class LeaderLink {
         inFlight = null;
         unsent.clear();
         vertx.cancelTimer(timerId);
-        alarmMs = Long.MAX_VALUE;
         if (open != null) {
             open.link.close();
         }

@@ -78,9 +78,6 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     private @Nullable FrameAssembler frames;
     private boolean closed;
 
-    /** True once a message has arrived, so the handshake's handlers have finished writing. */
-    private boolean isEstablished;
-
     private ReplicaLink(ChannelHandlerContext vertxHandler, @Nullable SslHandler handshaken, Owner owner) {
         this.vertxHandler = vertxHandler;
         this.handshaken = handshaken;
@@ -165,7 +162,6 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
             throw malformed;
         }
         owner.take(message, frame);
-        isEstablished = true;
     }
 
     /**
@@ -224,7 +220,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     }
 
     private void send(ReplicaMessage message, List<ByteBuffer> records, boolean isBorrowed, Runnable release) {
-        runOnLoop(() -> {
+        vertxHandler.executor().execute(() -> {
             try {
                 if (tls != null && ReplicaCodec.sizeBytes(message) <= MAX_JOINED_BYTES) {
                     writeEncrypted(tls, copy(message), List.of());
@@ -241,14 +237,6 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
             }
             release.run();
         });
-    }
-
-    private void runOnLoop(Runnable write) {
-        if (vertxHandler.executor().inEventLoop() && isEstablished) {
-            write.run();
-        } else {
-            vertxHandler.executor().execute(write);
-        }
     }
 
     /** Returns the last write, which completes after all others. */

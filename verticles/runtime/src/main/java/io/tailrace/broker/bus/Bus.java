@@ -25,7 +25,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -287,33 +286,11 @@ public final class Bus {
         }
 
         void write(Call<?> first) {
-            LocalReceiver shard = localReceiver;
-            if (shard == null || !shard.consumer.isRegistered()) {
-                sender.write(first).onFailure(lost -> failAll(first));
-                return;
-            }
-            try {
-                shard.context.runOnContext(there -> receive(shard, first));
-            } catch (RejectedExecutionException stopped) {
-                failAll(first);
-            }
-        }
-
-        @SuppressWarnings("unchecked") // only the routes of log shards have a local receiver
-        private void receive(LocalReceiver shard, Call<?> first) {
-            if (!shard.consumer.isRegistered()) {
-                failAll(first);
-                return;
-            }
-            for (Call<?> call = first; call != null; call = call.takeNext()) {
-                deliver(address, (Call<LogRequest<?>>) call, shard.receiver);
-            }
-        }
-
-        private void failAll(Call<?> first) {
-            for (Call<?> call = first; call != null; call = call.takeNext()) {
-                call.fail(BusException.unreachable(address));
-            }
+            sender.write(first).onFailure(lost -> {
+                for (Call<?> call = first; call != null; call = call.takeNext()) {
+                    call.fail(BusException.unreachable(address));
+                }
+            });
         }
     }
 
