@@ -174,14 +174,14 @@ public sealed interface LookupCall {
      * @param known what the sender has learned, perhaps from an earlier leader
      * @param checkedUntil the offset up to which that covers each partition
      */
-    record FindStrays(Uuid topicId, int partitionCount, KeyLayout known, Map<Integer, Long> checkedUntil)
+    record FindStrays(Uuid topicId, int partitionCount, Partitioning known, Map<Integer, Long> checkedUntil)
             implements LookupCall {}
 
     /**
-     * @param layout may lack older records, which are still being checked
+     * @param partitioning may lack older records, which are still being checked
      * @param checkedUntil omits the partitions that are unavailable
      */
-    record Strays(KeyLayout layout, Map<Integer, Long> checkedUntil) implements LookupCall {}
+    record Strays(Partitioning partitioning, Map<Integer, Long> checkedUntil) implements LookupCall {}
 
     /** Searches the store of a view, once that has applied the records before {@code minOffset}. The response is {@link FoundRows}. */
     record FindRows(PartitionKey partition, long minOffset, RowQuery query) implements LookupCall {}

@@ -60,7 +60,7 @@ final class StraySearch {
     private static final class Search {
         private final int partitionCount;
         private final Map<Integer, Cursor> cursors = new HashMap<>();
-        private KeyLayout layout = KeyLayout.EMPTY;
+        private Partitioning partitioning = Partitioning.EMPTY;
 
         Search(int partitionCount) {
             this.partitionCount = partitionCount;
@@ -81,7 +81,7 @@ final class StraySearch {
         }
 
         boolean isBehind() {
-            return !search.layout.isFinal() && checkedUntil < end;
+            return !search.partitioning.isFinal() && checkedUntil < end;
         }
     }
 
@@ -96,7 +96,7 @@ final class StraySearch {
     Future<Strays> find(FindStrays call) {
         TopicImage topic = metadata.image().topic(call.topicId()).orElseThrow(Errors.UNKNOWN_TOPIC_ID::exception);
         Search search = searchOf(call);
-        search.layout = search.layout.merge(call.known());
+        search.partitioning = search.partitioning.merge(call.known());
         List<Cursor> cursors = new ArrayList<>();
         call.checkedUntil().forEach((partition, offset) -> {
             Cursor cursor = search.cursors.computeIfAbsent(
@@ -113,7 +113,7 @@ final class StraySearch {
                                 i -> check(cursors.get(i), ends.get(i).offset()).map(cursors.get(i)))
                         .toList()))
                 .map(checked -> new Strays(
-                        search.layout,
+                        search.partitioning,
                         checked.<Cursor>list().stream()
                                 .collect(Collectors.toMap(it -> it.partition.partition(), it -> it.checkedUntil))));
     }
@@ -164,19 +164,19 @@ final class StraySearch {
 
     /** Never fails. */
     private Future<Void> read(Cursor cursor, long from, long maxBytes) {
-        if (from >= cursor.end || cursor.search.layout.isFinal()) {
+        if (from >= cursor.end || cursor.search.partitioning.isFinal()) {
             return Future.succeededFuture();
         }
         Search search = cursor.search;
         long[] bytes = {0};
         LogWalk walk = new LogWalk(logs, cursor.partition, Position.at(from), cursor.end, ALL_OFFSETS, record -> {
             if (record.hasKey() && record.hasValue()) {
-                search.layout = search.layout.with(
+                search.partitioning = search.partitioning.with(
                         Utils.toArray(record.key()), cursor.partition.partition(), search.partitionCount);
             }
             boolean hasRoom = bytes[0] < maxBytes;
             bytes[0] += record.sizeInBytes();
-            return hasRoom && !search.layout.isFinal();
+            return hasRoom && !search.partitioning.isFinal();
         });
         return turns.run(walk::run).transform(walked -> {
             if (walked.failed()) {

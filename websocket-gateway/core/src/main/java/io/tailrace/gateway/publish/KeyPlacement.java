@@ -3,9 +3,9 @@ package io.tailrace.gateway.publish;
 
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogShards;
-import io.tailrace.gateway.lookup.KeyLayout;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.lookup.Partitioner;
+import io.tailrace.gateway.lookup.Partitioning;
 import io.tailrace.gateway.publish.KeyCopies.Copy;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.NewRecord;
@@ -108,9 +108,9 @@ public final class KeyPlacement {
         if (!appliesTo(topic) || records.stream().noneMatch(KeyPlacement::isByKey)) {
             return Future.succeededFuture(records);
         }
-        return topics.layout(topic, records.stream().anyMatch(it -> it.value() == null))
-                .compose(layout -> layout.hasStrays()
-                        ? new Run(topic, layout, records, sender).start()
+        return topics.partitioning(topic, records.stream().anyMatch(it -> it.value() == null))
+                .compose(partitioning -> partitioning.hasStrays()
+                        ? new Run(topic, partitioning, records, sender).start()
                         : Future.succeededFuture(records));
     }
 
@@ -150,9 +150,9 @@ public final class KeyPlacement {
 
         private int attemptsLeft = ATTEMPTS;
 
-        Run(TopicImage topic, KeyLayout layout, List<NewRecord> records, Sender sender) {
+        Run(TopicImage topic, Partitioning partitioning, List<NewRecord> records, Sender sender) {
             this.topic = topic;
-            this.partitioner = layout.partitioner(topic.partitions().size());
+            this.partitioner = partitioning.partitioner(topic.partitions().size());
             this.records = records;
             this.partitions = new HashMap<>(sender.pending.get());
             records.stream().filter(KeyPlacement::isByKey).forEach(record -> {

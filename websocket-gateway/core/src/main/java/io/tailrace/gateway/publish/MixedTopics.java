@@ -4,10 +4,10 @@ package io.tailrace.gateway.publish;
 import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.lookup.KeyLayout;
 import io.tailrace.gateway.lookup.LookupCall.FindStrays;
 import io.tailrace.gateway.lookup.LookupCall.Strays;
 import io.tailrace.gateway.lookup.Lookups;
+import io.tailrace.gateway.lookup.Partitioning;
 import io.tailrace.log.LogConfig;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.CompositeFuture;
@@ -80,7 +80,7 @@ public final class MixedTopics {
      * The future is already complete while values keep coming, because the next survey runs ahead of them. A deletion
      * waits for a survey that begins after it, as it must not miss a copy.
      */
-    Future<KeyLayout> layout(TopicImage topic, boolean isForDeletion) {
+    Future<Partitioning> partitioning(TopicImage topic, boolean isForDeletion) {
         int count = topic.partitions().size();
         Survey survey = surveys.compute(
                 topic.id(),
@@ -91,8 +91,8 @@ public final class MixedTopics {
     /** Asks the leaders of one topic. */
     private final class Survey {
         private final long[] checkedUntil;
-        private final List<Promise<KeyLayout>> waiting = new ArrayList<>();
-        private final List<Promise<KeyLayout>> waitingForNext = new ArrayList<>();
+        private final List<Promise<Partitioning>> waiting = new ArrayList<>();
+        private final List<Promise<Partitioning>> waitingForNext = new ArrayList<>();
 
         /** Lies in the future while the leaders count as silent. */
         private long answeredMs = SteadyClock.nowMs() - SILENCE_MS;
@@ -102,24 +102,24 @@ public final class MixedTopics {
 
         private final BitSet seen = new BitSet();
         private boolean isRunning;
-        private KeyLayout layout = KeyLayout.EMPTY;
+        private Partitioning partitioning = Partitioning.EMPTY;
 
         Survey(int partitionCount) {
             checkedUntil = new long[partitionCount];
         }
 
-        synchronized Future<KeyLayout> ask(TopicImage topic, boolean isForDeletion) {
+        synchronized Future<Partitioning> ask(TopicImage topic, boolean isForDeletion) {
             long ageMs = SteadyClock.nowMs() - answeredMs;
-            if (layout.isFinal() || ageMs < 0) {
-                return Future.succeededFuture(layout);
+            if (partitioning.isFinal() || ageMs < 0) {
+                return Future.succeededFuture(partitioning);
             }
-            boolean needsNew = isForDeletion && !layout.hasStrays();
-            List<Promise<KeyLayout>> queue = needsNew && isRunning ? waitingForNext : waiting;
+            boolean needsNew = isForDeletion && !partitioning.hasStrays();
+            List<Promise<Partitioning>> queue = needsNew && isRunning ? waitingForNext : waiting;
             if (!isRunning && (needsNew || ageMs > WRITE_TRUST_MS / 2)) {
                 begin(topic);
             }
             if (!needsNew && ageMs <= WRITE_TRUST_MS) {
-                return Future.succeededFuture(layout);
+                return Future.succeededFuture(partitioning);
             }
             queue.add(vertx.promise());
             return queue.getLast().future();
@@ -159,11 +159,11 @@ public final class MixedTopics {
         }
 
         private synchronized FindStrays request(TopicImage topic, Map<Integer, Long> offsets) {
-            return new FindStrays(topic.id(), checkedUntil.length, layout, offsets);
+            return new FindStrays(topic.id(), checkedUntil.length, partitioning, offsets);
         }
 
         private synchronized boolean takeRetry() {
-            boolean retries = !layout.hasStrays() && seen.cardinality() < checkedUntil.length && retriesLeft > 0;
+            boolean retries = !partitioning.hasStrays() && seen.cardinality() < checkedUntil.length && retriesLeft > 0;
             retriesLeft -= retries ? 1 : 0;
             return retries;
         }
@@ -180,19 +180,19 @@ public final class MixedTopics {
         }
 
         private synchronized Strays take(Strays response) {
-            layout = layout.merge(response.layout());
+            partitioning = partitioning.merge(response.partitioning());
             response.checkedUntil().keySet().forEach(seen::set);
             response.checkedUntil().forEach((partition, offset) -> checkedUntil[partition] = offset);
             return response;
         }
 
         private void end(TopicImage topic, boolean isInTime) {
-            List<Promise<KeyLayout>> answered;
-            KeyLayout result;
+            List<Promise<Partitioning>> answered;
+            Partitioning result;
             synchronized (this) {
                 isRunning = false;
                 answeredMs = SteadyClock.nowMs() + (isInTime ? 0 : SILENCE_MS);
-                result = layout;
+                result = partitioning;
                 answered = new ArrayList<>(waiting);
                 waiting.clear();
                 (isInTime ? waiting : answered).addAll(waitingForNext);

@@ -151,27 +151,27 @@ final class LookupsTest {
                 .forEach(i -> cluster.append(isAtHome.get(true).getFirst(), "v"));
         append.accept(100);
         LookupCall.Strays first = findStrays(1, 0);
-        assertThat(first.layout().hasStrays()).isFalse();
+        assertThat(first.partitioning().hasStrays()).isFalse();
         assertThat(first.checkedUntil()).isEqualTo(Map.of(0, 100L));
         append.accept(1);
         cluster.lowestRead.set(Long.MAX_VALUE);
         assertThat(findStrays(1, 0).checkedUntil()).containsEntry(0, 101L);
         cluster.assign(2);
-        assertThat(findStrays(2, 101).layout().hasStrays()).isFalse();
+        assertThat(findStrays(2, 101).partitioning().hasStrays()).isFalse();
         assertThat(cluster.lowestRead).hasValue(100);
 
         append.accept(3_000);
         cluster.append(isAtHome.get(false).getFirst(), "v");
         append.accept(3_000);
-        assertThat(findStrays(2, 101).layout().hasStrays())
+        assertThat(findStrays(2, 101).partitioning().hasStrays())
                 .as("before the pass in the background")
                 .isFalse();
-        assignUntil(() -> findStrays(2, 101).layout().hasStrays(), 2);
+        assignUntil(() -> findStrays(2, 101).partitioning().hasStrays(), 2);
     }
 
     private LookupCall.Strays findStrays(int leader, long checkedUntil) {
         LookupCall.FindStrays call =
-                new LookupCall.FindStrays(KEY.topicId(), 2, KeyLayout.EMPTY, Map.of(0, checkedUntil));
+                new LookupCall.FindStrays(KEY.topicId(), 2, Partitioning.EMPTY, Map.of(0, checkedUntil));
         return cluster.node(3)
                 .lookups
                 .findStrays(leader, cluster.image().topics().get("t"), call)

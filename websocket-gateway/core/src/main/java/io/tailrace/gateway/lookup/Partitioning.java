@@ -7,25 +7,25 @@ package io.tailrace.gateway.lookup;
  * @param partitioners the set of {@link Partitioner}s that explain all places
  * @param keyBits has one bit for each key, chosen by its hash, so it tells a lower bound of their number
  */
-public record KeyLayout(int partitioners, long keyBits) {
+public record Partitioning(int partitioners, long keyBits) {
 
-    public static final KeyLayout EMPTY = new KeyLayout(Partitioner.ALL, 0);
+    public static final Partitioning EMPTY = new Partitioning(Partitioner.ALL, 0);
 
     /** A partitioner counts if it would explain that many keys by chance in at most one of this many topics. */
     private static final double MIN_ODDS = 1_000;
 
-    KeyLayout with(byte[] key, int partition, int partitionCount) {
+    Partitioning with(byte[] key, int partition, int partitionCount) {
         return merge(
                 Partitioner.explaining(partitioners, key, partition, partitionCount),
                 keyBits == -1 ? 0 : 1L << Partitioner.JAVA.partition(key, Long.SIZE));
     }
 
-    public KeyLayout merge(KeyLayout other) {
+    public Partitioning merge(Partitioning other) {
         return merge(other.partitioners, other.keyBits);
     }
 
-    private KeyLayout merge(int explaining, long moreKeys) {
-        return new KeyLayout(partitioners & explaining, keyBits | moreKeys);
+    private Partitioning merge(int explaining, long moreKeys) {
+        return new Partitioning(partitioners & explaining, keyBits | moreKeys);
     }
 
     /** Returns true if a record lies outside the partition that Java's producer chooses. */
