@@ -3,7 +3,7 @@
 A hook that runs commands against the cluster. .task names it, .hook says when, and .script gets the connection's options
 as "$@", followed by .arguments. Its pod lacks the release's selector labels, so no service sends clients to it.
 With .account, the script calls the Kubernetes API as that service account instead.
-With .files, it applies that ConfigMap. Its log then names the drift, so Helm prints it, and the Job stays for a day.
+With .files, it applies that ConfigMap. Its log then names the drift, so Helm is asked to print it, and the Job stays for a day.
 */}}
 {{- define "tailrace.job" -}}
 {{- $name := include "tailrace.name" . -}}
