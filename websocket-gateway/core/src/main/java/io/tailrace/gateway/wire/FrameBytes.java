@@ -99,7 +99,7 @@ public final class FrameBytes {
     /** Writes text as a JSON string, quoted and escaped. */
     FrameBytes text(String value) {
         byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
-        return Utf8.isPlain(utf8, 0, utf8.length) ? octet('"').raw(utf8).octet('"') : quoted(ByteBuffer.wrap(utf8));
+        return Utf8.isPlain(utf8, 0, utf8.length) ? octet('"').raw(utf8).octet('"') : quoted(utf8);
     }
 
     /** Writes bytes as a string if they are UTF-8, as {@code {"base64": "…"}} if not, as null if there are none. */
@@ -110,11 +110,11 @@ public final class FrameBytes {
         if (plain(value)) {
             return this;
         }
-        if (Utf8.isValid(value)) {
-            return quoted(value);
-        }
         byte[] copy = new byte[value.remaining()];
         value.get(value.position(), copy);
+        if (Utf8.isAscii(copy) || Utf8.isValid(value)) {
+            return quoted(copy);
+        }
         return raw("{\"base64\":\"")
                 .raw(Base64.getEncoder().encodeToString(copy))
                 .raw("\"}");
@@ -134,34 +134,41 @@ public final class FrameBytes {
         return true;
     }
 
-    private FrameBytes quoted(ByteBuffer utf8) {
-        room(utf8.remaining() + 2);
-        bytes[size++] = '"';
-        for (int i = utf8.position(); i < utf8.limit(); i++) {
-            byte b = utf8.get(i);
-            if (b == '"' || b == '\\') {
-                room(utf8.limit() - i + 2);
-                bytes[size++] = '\\';
-                bytes[size++] = b;
-            } else if (b >= 0 && b < 0x20) {
-                room(utf8.limit() - i + 6);
-                escape(b);
+    private FrameBytes quoted(byte[] utf8) {
+        room(utf8.length + 2);
+        byte[] out = bytes;
+        int end = size;
+        out[end++] = '"';
+        for (int i = 0; i < utf8.length; i++) {
+            byte b = utf8[i];
+            if (b == '"' || b == '\\' || (b & 0xE0) == 0) {
+                size = end;
+                escape(b, utf8.length - i);
+                out = bytes;
+                end = size;
             } else {
-                bytes[size++] = b;
+                out[end++] = b;
             }
         }
-        room(1);
-        bytes[size++] = '"';
+        out[end] = '"';
+        size = end + 1;
         return this;
     }
 
-    private void escape(byte control) {
+    /** Leaves room for {@code following} more bytes. */
+    private void escape(byte special, int following) {
+        boolean isControl = special < 0x20;
+        room(following + (isControl ? 6 : 2));
         bytes[size++] = '\\';
+        if (!isControl) {
+            bytes[size++] = special;
+            return;
+        }
         bytes[size++] = 'u';
         bytes[size++] = '0';
         bytes[size++] = '0';
-        bytes[size++] = HEX[control >> 4];
-        bytes[size++] = HEX[control & 15];
+        bytes[size++] = HEX[special >> 4];
+        bytes[size++] = HEX[special & 15];
     }
 
     /** Appends the bytes of another frame from {@code start} on. */

@@ -49,6 +49,14 @@ public final class Utf8 {
         return ((eight | control | quote | backslash) & HIGHEST_BITS) == 0;
     }
 
+    static boolean isAscii(byte[] bytes) {
+        int all = 0;
+        for (byte next : bytes) {
+            all |= next;
+        }
+        return all >= 0;
+    }
+
     /** Whether the bytes are not readable text: invalid UTF-8, or control characters other than white space and escapes. */
     public static boolean isBinary(ByteBuffer bytes) {
         for (int i = bytes.position(); i < bytes.limit(); i++) {
