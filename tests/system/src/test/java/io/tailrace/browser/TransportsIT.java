@@ -239,7 +239,7 @@ final class TransportsIT {
                 const room = client.subscribe(topic, { from: { last: 1 } });
                 await room.next();
                 const rows = await client.table(topic, { filter: { json: { n: { in: [3, 4] } } }, orderBy: '-n' }).until((all) => all);
-                return [/firewall/.test(large), (await room.older()).records.length, (await client.get(topic, 'last')).value, rows.map((it) => it.key)];
+                return [String(large).includes('firewall'), (await room.older()).records.length, (await client.get(topic, 'last')).value, rows.map((it) => it.key)];
                 """;
         assertThat(run(SITES.getLast().getPayload(), script.replace("PORT", "" + firewallPort)))
                 .isEqualTo("[true,20,'small',['4','3']]");
