@@ -21,6 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
@@ -85,7 +87,7 @@ final class ViewEdits {
                 new CommandSpec("views delete", "VIEW...", "Deletes views, but not their sources.", ViewEdits::delete));
     }
 
-    private static int create(Invocation call) throws InterruptedException {
+    private static int create(Invocation call) {
         String name = call.word(0);
         try (Cluster cluster = Server.cluster(call)) {
             Map<String, String> configs = definition(call, cluster);
@@ -199,11 +201,11 @@ final class ViewEdits {
                 .forEach(result -> check(result.name(), result.errorCode(), result.errorMessage()));
     }
 
-    private static void awaitCurrent(Invocation call, Cluster cluster) throws InterruptedException {
+    private static void awaitCurrent(Invocation call, Cluster cluster) {
         ViewStatus status;
         try (ProgressLine progress = new ProgressLine(call.err())) {
             do {
-                Thread.sleep(POLL_MS);
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
                 ViewDescription view = Views.known(cluster, call.word(0));
                 progress.update(() -> Views.state(view) + "  " + view.status().cause());
                 status = view.status();
