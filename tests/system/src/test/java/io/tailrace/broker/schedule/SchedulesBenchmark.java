@@ -12,7 +12,6 @@ import io.tailrace.client.Schedules;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
-import io.tailrace.support.TestOptions;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -33,7 +32,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -41,7 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code NATS} names. A million records wait meanwhile.
  */
 @RunsAlone
-@EnabledIf(TestOptions.IS_FULL)
 @Timeout(3_600)
 final class SchedulesBenchmark {
     private static final int WAITING = 1_000_000;
