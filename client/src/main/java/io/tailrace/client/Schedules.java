@@ -43,7 +43,7 @@ public final class Schedules {
         return withHeader(record, DueTime.AFTER, delay.toString());
     }
 
-    /** Returns the tombstone that cancels a key's schedule. It has no effect if none waits. */
+    /** Returns the tombstone that cancels a key's schedule. It has no effect if the key has no pending schedule. */
     public static <K, V> ProducerRecord<K, V> cancel(String topic, K key) {
         return new ProducerRecord<>(topic, Objects.requireNonNull(key, "key"), null);
     }

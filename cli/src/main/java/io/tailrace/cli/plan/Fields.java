@@ -24,7 +24,7 @@ public final class Fields {
 
     public static final String COMPATIBILITY = "compatibility";
 
-    /** The version in a reference to the latest version of a subject. */
+    /** A reference with this version resolves to the latest version of its subject. */
     public static final int LATEST = -1;
 
     /** A user has a field for each SCRAM mechanism. This value stands for the file's password, which no plan contains. */

@@ -23,7 +23,7 @@ public record SettingRights(Permissions sender) {
     private static final Map<String, AclOperation> ON_NAMED_TOPIC =
             Map.of(ViewDefinition.SOURCE, AclOperation.READ, ScheduleTopics.KEY, AclOperation.WRITE);
 
-    /** Changing one of these is like changing an ACL. */
+    /** These configs grant access to a view, so they are protected like ACLs. */
     private static final List<String> GRANTS = List.of(ViewDefinition.CLAIM, ViewDefinition.GROUP);
 
     /** No rule names this user. */

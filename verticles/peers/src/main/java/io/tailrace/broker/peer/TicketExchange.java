@@ -109,7 +109,7 @@ public final class TicketExchange extends VerticleBase {
         return Future.succeededFuture();
     }
 
-    /** Calls the partners that have started or returned. Thread-safe. */
+    /** Exchanges secrets with each node that has started or been unfenced. Thread-safe. */
     public void onPartnersChanged() {
         if (isRunning) {
             context.runOnContext(here -> callNewPartners());

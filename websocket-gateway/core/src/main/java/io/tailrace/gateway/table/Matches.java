@@ -89,7 +89,7 @@ final class Matches {
         changes.add(ByteBuffer.wrap(key));
     }
 
-    /** Returns true if the version passes the filter, whatever the limit. */
+    /** Returns true if this version of a row matches the filter. The query's row limit is ignored. */
     boolean test(@Nullable Version version) {
         if (version == null || !version.hasValue() || version.isWithheld) {
             return false;
