@@ -260,7 +260,13 @@ final class GatewayDeployment {
         int nodeId = config.node().id();
         LookupCalls calls = new LookupCalls(nodeId, metadata, peers.racks());
         Lookups.Dependencies deps = new Lookups.Dependencies(
-                nodeId, metadata, peers.logs(), indexes, new RegistryLag(peers.registry()), calls, peers.views());
+                nodeId,
+                metadata,
+                peers.logs(),
+                indexes,
+                new RegistryLag(peers.registry(), GatewayMemory.of(vertx).envelopes()),
+                calls,
+                peers.views());
         Lookups lookups = new Lookups(vertx, deps, WorkerLanes.count(memory), memory);
         calls.serve(lookups.server());
         return lookups;

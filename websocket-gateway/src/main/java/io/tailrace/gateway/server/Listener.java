@@ -131,7 +131,7 @@ public final class Listener {
                 served.sessions(),
                 new HttpAuthenticator(rules.access(), served.loop().users()),
                 Presence.of(vertx, rules.nodeId(), metadata),
-                new RegistryLag(served.registry()),
+                new RegistryLag(served.registry(), GatewayMemory.of(vertx).envelopes()),
                 new History(context, served.loop()),
                 rules.compresses() ? new Inflate() : null);
         served.loop().users().revocations().onChange(() -> context.runOnContext(here -> pingTimer.recheck()));

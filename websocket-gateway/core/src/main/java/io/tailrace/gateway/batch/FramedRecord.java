@@ -65,7 +65,10 @@ public final class FramedRecord implements Record {
             if (part != null && part.isPending()) {
                 throw new IllegalStateException("cannot filter offset " + offset() + ": " + part.error());
             }
-            return part == null || part.json() == null ? Fields.of(bytes) : Fields.of(part.json(), part.types());
+            if (part != null && part.json() != null) {
+                return Fields.of(part.json(), part.types());
+            }
+            return schemas == null ? Fields.of(bytes) : schemas.parseJson(bytes);
         }
 
         @Nullable

@@ -12,8 +12,8 @@ public sealed interface KeyLayout {
     long OVERHEAD_BYTES = 150;
 
     /** Returns null unless the key is a JSON object. */
-    static @Nullable KeyLayout ofJson(@Nullable ByteBuffer key) {
-        ByteBuffer template = Fields.of(key).withPlaceholders();
+    static @Nullable KeyLayout ofJson(Fields key) {
+        ByteBuffer template = key.withPlaceholders();
         return template == null ? null : new Template(template);
     }
 

@@ -111,7 +111,7 @@ public final class RecordDecoder {
         ByteBuffer header = header(record, SchemaFrame.KEY_HEADER);
         Decoded.Part part = isUsed ? decode(keySubject, header, key) : null;
         if (part == null) {
-            return KeyLayout.ofJson(key);
+            return KeyLayout.ofJson(schemas.parseJson(key));
         }
         if (part.isPending()) {
             throw new IllegalStateException("cannot decode offset " + record.offset() + ": " + part.error());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.decoding;
 
+import io.tailrace.gateway.value.EnvelopeCache;
 import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -11,11 +12,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles schema ids that this node does not know yet, because a record can arrive before its schema. A worker does not
  * wait for the schema: its work is abandoned, the node reads the registry's latest changes, and the work is repeated.
- * Thread-safe.
+ * Decoders reach the node's registry and its {@link EnvelopeCache} through this object. Thread-safe.
  */
 public final class RegistryLag {
 
@@ -62,9 +64,16 @@ public final class RegistryLag {
     }
 
     private final SchemaLookup registry;
+    private final @Nullable EnvelopeCache envelopes;
     private final Map<String, Miss> misses = new ConcurrentHashMap<>();
 
+    /** Creates an instance whose decoders cache no envelopes. */
     public RegistryLag(SchemaLookup registry) {
+        this(registry, null);
+    }
+
+    public RegistryLag(SchemaLookup registry, @Nullable EnvelopeCache envelopes) {
+        this.envelopes = envelopes;
         this.registry = registry;
     }
 
@@ -77,6 +86,11 @@ public final class RegistryLag {
                 .recover(failure -> failure instanceof UnknownIdException unknown
                         ? unknown.catchUp.get().compose(done -> retrying(work))
                         : Future.failedFuture(failure));
+    }
+
+    @Nullable
+    EnvelopeCache envelopes() {
+        return envelopes;
     }
 
     SchemaLookup registry() {

@@ -6,7 +6,10 @@ import io.tailrace.cluster.config.SchemaSettings;
 import io.tailrace.cluster.config.SchemaSettings.Strategy;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.value.FieldTypes;
+import io.tailrace.gateway.value.Fields;
 import io.tailrace.schemas.registry.SubjectName;
+import java.nio.ByteBuffer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +77,11 @@ public final class TopicSchemas {
 
     public boolean hasNumbers() {
         return keyFormat != NumberFormat.NONE || valueFormat != NumberFormat.NONE;
+    }
+
+    /** Parses a key or value that is stored as JSON. It uses the node's cache for the schemas of Kafka Connect. */
+    public Fields parseJson(@Nullable ByteBuffer bytes) {
+        return Fields.of(bytes, FieldTypes.NONE, lag.envelopes());
     }
 
     RegistryLag lag() {

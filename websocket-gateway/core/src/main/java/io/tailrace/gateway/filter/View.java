@@ -224,7 +224,7 @@ public final class View {
                 && (value.equals(JSON_NULL)
                         || (Fields.mayHaveEnvelope(value)
                                 && value.get(value.limit() - 2) != '}'
-                                && Fields.of(value).isNull()));
+                                && (schemas == null ? Fields.of(value) : schemas.parseJson(value)).isNull()));
     }
 
     /** Returns true if the record has a value of a suitable type for each test of order or prefix. */

@@ -5,7 +5,7 @@ import io.netty.util.internal.PlatformDependent;
 import io.tailrace.cluster.memory.MemoryAccount;
 import io.tailrace.cluster.memory.MemoryPlan;
 import io.tailrace.cluster.memory.MemoryUse;
-import io.tailrace.gateway.value.Fields;
+import io.tailrace.gateway.value.EnvelopeCache;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.LocalMap;
 import io.vertx.core.shareddata.Shareable;
@@ -72,6 +72,7 @@ public final class GatewayMemory implements Shareable {
     private final MemoryAccount state;
     private final MemoryAccount buffers;
     private final HeldRecords held = new HeldRecords(this);
+    private final EnvelopeCache envelopes;
     private final long limitBytes;
     private final long maxDirectBytes;
     private final AtomicLongArray used = new AtomicLongArray(Use.values().length);
@@ -84,6 +85,7 @@ public final class GatewayMemory implements Shareable {
         this.plan = plan;
         this.state = plan.account(MemoryUse.BROWSERS);
         this.buffers = plan.account(MemoryUse.DELIVERIES);
+        this.envelopes = new EnvelopeCache(plan.account(MemoryUse.LAYOUTS));
         this.limitBytes = state.maxBytes() / 3 * 4;
         this.maxDirectBytes = maxDirectBytes;
     }
@@ -98,7 +100,6 @@ public final class GatewayMemory implements Shareable {
         if (map(vertx).putIfAbsent(KEY, memory) != null) {
             throw new IllegalStateException("this Vert.x instance already has a memory plan");
         }
-        Fields.chargeCacheTo(plan.account(MemoryUse.LAYOUTS));
         return memory;
     }
 
@@ -117,6 +118,10 @@ public final class GatewayMemory implements Shareable {
 
     public MemoryPlan plan() {
         return plan;
+    }
+
+    public EnvelopeCache envelopes() {
+        return envelopes;
     }
 
     public HeldRecords held() {

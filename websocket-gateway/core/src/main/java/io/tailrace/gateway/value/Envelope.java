@@ -3,33 +3,18 @@ package io.tailrace.gateway.value;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.cluster.memory.MemoryAccount;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The start of Kafka Connect's {@code {"schema":…,"payload":…}}, up to the payload. It is most of a record and seldom
- * changes, so recent ones are recognised by their bytes and not parsed again.
- */
+/** The start of Kafka Connect's {@code {"schema":…,"payload":…}} up to the payload, and the types in that schema. Immutable. */
 final class Envelope {
 
     static final String SCHEMA = "schema";
     static final String PAYLOAD = "payload";
 
     private static final byte[] START = "{\"schema\":".getBytes(UTF_8);
-    private static final int MAX_CACHED = 128;
     private static final int MAX_HEAD_BYTES = 512 * 1024;
-
-    /** The oldest first. Writers hold its monitor. */
-    private static final List<Envelope> CACHE = new CopyOnWriteArrayList<>();
-
-    /** The cache takes at most half of this account. The cache's monitor guards both fields. */
-    private static MemoryAccount account = MemoryAccount.fixed(4 << 20);
-
-    private static long chargedBytes;
 
     private final byte[] head;
     final FieldTypes types;
@@ -60,18 +45,18 @@ final class Envelope {
         return false;
     }
 
-    /** Returns the envelope of unchecked bytes, if it is cached and they are valid. */
-    static @Nullable Envelope cached(JsonBytes json) {
+    boolean isPrefixOf(JsonBytes json) {
+        return head.length < json.bytes.length - 1 && Arrays.equals(head, 0, head.length, json.bytes, 0, head.length);
+    }
+
+    /** Returns true if exactly one JSON value and the closing brace follow this envelope's head. */
+    boolean hasValidPayload(JsonBytes json) {
         int last = json.bytes.length - 1;
-        for (Envelope it : CACHE) {
-            int length = it.head.length;
-            if (length < last && Arrays.equals(it.head, 0, length, json.bytes, 0, length)) {
-                return json.bytes[last] == '}' && json.skipSpace(length) == length && json.isValid(length, last)
-                        ? it
-                        : null;
-            }
-        }
-        return null;
+        return json.bytes[last] == '}' && json.skipSpace(head.length) == head.length && json.isValid(head.length, last);
+    }
+
+    boolean hasSameHead(Envelope other) {
+        return Arrays.equals(head, other.head);
     }
 
     /** Returns the envelope of valid JSON, or null if it has none. */
@@ -87,37 +72,11 @@ final class Envelope {
         if (payload > MAX_HEAD_BYTES) {
             return null; // The tree of such a schema would take many megabytes for each record.
         }
-        Envelope parsed = new Envelope(Arrays.copyOf(json.bytes, payload), FieldTypes.ofConnect(json.source(schema)));
-        synchronized (CACHE) {
-            CACHE.removeIf(it -> Arrays.equals(it.head, parsed.head));
-            CACHE.add(parsed);
-            trim();
-        }
-        return parsed;
+        return new Envelope(Arrays.copyOf(json.bytes, payload), FieldTypes.ofConnect(json.source(schema)));
     }
 
-    static void chargeTo(MemoryAccount next) {
-        synchronized (CACHE) {
-            CACHE.clear();
-            trim();
-            account = next;
-        }
-        next.onExcess(Envelope::trim);
-    }
-
-    private static void trim() {
-        synchronized (CACHE) {
-            long bytes = CACHE.stream().mapToLong(Envelope::heapBytes).sum();
-            while (CACHE.size() > MAX_CACHED || bytes > account.limitBytes() / 2) {
-                bytes -= CACHE.removeFirst().heapBytes();
-            }
-            account.add(bytes - chargedBytes);
-            chargedBytes = bytes;
-        }
-    }
-
-    /** The types take at most twice the size of their text. */
-    private long heapBytes() {
+    /** Estimates the heap. The parsed types take at most twice the size of their text. */
+    long heapBytes() {
         return 100 + 3L * head.length;
     }
 }

@@ -3,7 +3,6 @@ package io.tailrace.gateway.value;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.cluster.memory.MemoryAccount;
 import io.vertx.core.json.Json;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -47,29 +46,36 @@ public final class Fields {
         return of(bytes, FieldTypes.NONE);
     }
 
-    /** @param types those of the schema by which the JSON was decoded */
     public static Fields of(@Nullable ByteBuffer bytes, FieldTypes types) {
+        return of(bytes, types, null);
+    }
+
+    /**
+     * Validates the JSON, and finds its envelope.
+     *
+     * @param types the logical types of the registry's schema with which the JSON was decoded
+     * @param cache the node's cache; if null, the schema of an envelope is parsed again
+     */
+    public static Fields of(@Nullable ByteBuffer bytes, FieldTypes types, @Nullable EnvelopeCache cache) {
         JsonBytes json = new JsonBytes(bytes == null ? new byte[0] : Utils.toArray(bytes.duplicate()));
         boolean mayHaveEnvelope = mayHaveEnvelope(bytes);
-        Envelope envelope = mayHaveEnvelope ? Envelope.cached(json) : null;
+        Envelope envelope = mayHaveEnvelope && cache != null ? cache.find(json) : null;
         if (envelope == null && !json.isValid(0, json.bytes.length)) {
             return new Fields(json, JsonBytes.NONE, JsonBytes.NONE, FieldTypes.NONE);
         }
         int root = json.skipSpace(0);
         if (envelope == null && mayHaveEnvelope) {
             envelope = Envelope.parse(json, root);
+            if (envelope != null && cache != null) {
+                cache.add(envelope);
+            }
         }
         return envelope == null
                 ? new Fields(json, root, root, types)
                 : new Fields(json, root, envelope.payloadAt(), envelope.types);
     }
 
-    /** Sets the account of the cached envelopes. The nodes of one process share them, and the newest node pays. */
-    public static void chargeCacheTo(MemoryAccount account) {
-        Envelope.chargeTo(account);
-    }
-
-    /** Reads only the first bytes. */
+    /** Returns false if the first bytes rule out an envelope. */
     public static boolean mayHaveEnvelope(@Nullable ByteBuffer bytes) {
         return bytes != null && Envelope.mayBeIn(bytes);
     }

@@ -30,13 +30,15 @@ final class FieldsTest {
             {"schema":{"type":"struct","fields":[{"field":"d","name":"io.debezium.time.Date"},{"field":"n",
             "name":"org.apache.kafka.connect.data.Decimal","parameters":{"scale":"2"}}]},"payload":{"d":1,"n":"B8Y="}}""";
 
+    private final EnvelopeCache envelopes = new EnvelopeCache(MemoryAccount.fixed(1 << 20));
+
     @Test
     void mutatedDocumentsHaveTheFieldsOfTheirTree() {
         Random random = new Random(1);
         int valid = 0;
         for (int i = 0; i < 2000; i++) {
             String text = mutate(i % 2 == 0 ? DOCUMENT : "{\"schema\":null,\"payload\":" + DOCUMENT + "}", random);
-            Fields fields = Fields.of(UTF_8.encode(text));
+            Fields fields = Fields.of(UTF_8.encode(text), FieldTypes.NONE, envelopes);
             try {
                 assertLeaves(fields, List.of(), Json.decodeValue(text), text);
                 valid++;
@@ -52,7 +54,8 @@ final class FieldsTest {
         Random random = new Random(2);
         for (int i = 0; i < 1000; i++) {
             String text = mutate(ENVELOPE, random);
-            ByteBuffer payload = Fields.of(UTF_8.encode(text)).payload();
+            ByteBuffer payload =
+                    Fields.of(UTF_8.encode(text), FieldTypes.NONE, envelopes).payload();
             if (payload != null) {
                 assertThat(Json.decodeValue(UTF_8.decode(payload).toString()))
                         .as(text)
@@ -103,16 +106,18 @@ final class FieldsTest {
     @Test
     void cachedEnvelopesStayWithinTheirAccount() {
         MemoryAccount account = MemoryAccount.fixed(10_000);
-        Fields.chargeCacheTo(account);
+        EnvelopeCache cache = new EnvelopeCache(account);
+        EnvelopeCache ofOtherNode = new EnvelopeCache(MemoryAccount.fixed(10_000));
         for (int i = 0; i < 50; i++) {
-            assertThat(Fields.of(UTF_8.encode(ENVELOPE.replace("struct", "struct" + i)))
+            assertThat(Fields.of(UTF_8.encode(ENVELOPE.replace("struct", "struct" + i)), FieldTypes.NONE, cache)
                             .get(Field.parse("d")))
                     .isEqualTo(Value.of("1970-01-02"));
         }
         assertThat(account.usedBytes()).isBetween(1L, 5_000L);
 
-        Fields.chargeCacheTo(MemoryAccount.fixed(4 << 20));
-        assertThat(account.usedBytes()).isZero();
+        JsonBytes newest = new JsonBytes(ENVELOPE.replace("struct", "struct49").getBytes(UTF_8));
+        assertThat(cache.find(newest)).isNotNull();
+        assertThat(ofOtherNode.find(newest)).isNull();
     }
 
     @Test
