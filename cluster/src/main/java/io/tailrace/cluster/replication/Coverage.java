@@ -85,6 +85,7 @@ public final class Coverage {
 
     // This follower's own copy: the leader's epoch and high watermarks, and how long it keeps tombstones.
     private int copyEpoch = -1;
+    private boolean isCopiedFromStart;
     private long firstHighWatermark;
     private long lastHighWatermark;
     private long heldUntilMs = Long.MIN_VALUE;
@@ -293,7 +294,9 @@ public final class Coverage {
             copyEpoch = position.leaderEpoch();
             firstHighWatermark = highWatermark;
             heldUntilMs = Long.MIN_VALUE;
+            isCopiedFromStart = false;
         }
+        isCopiedFromStart |= position.fetchOffset() <= position.logStartOffset();
         // This ends no later than the leader's hold, because the leader's high watermark is at least the last known
         // one.
         boolean isHeld = position.fetchOffset() <= position.logStartOffset()
@@ -302,7 +305,10 @@ public final class Coverage {
         lastHighWatermark = highWatermark;
         hasUnknownGaps |= firstGap != NONE;
         boolean isFromSource = placement.isMirrored() && firstGap >= firstHighWatermark;
-        if (firstGap == NONE || isHeld || isFromSource || highWatermark < 0) {
+        // Compaction stops at the high watermark, so a gap above it is older than this leader's epoch. A leader has
+        // such gaps if it started from an old checkpoint, and it may need this follower to commit them again.
+        boolean isOlderThanCopy = isCopiedFromStart && firstGap >= highWatermark;
+        if (firstGap == NONE || isHeld || isOlderThanCopy || isFromSource || highWatermark < 0) {
             return Copy.APPEND;
         }
         return isInSync() ? Copy.WAIT : Copy.RESTART;

@@ -40,7 +40,16 @@ final class CoverageTest implements FollowerLog, Coverage.Placement {
     void aCopyFromTheStartCrossesGapsUntilItHasCaughtUp() {
         assertThat(respond(1, 0, 0, 0)).isEqualTo(Copy.APPEND);
         assertThat(respond(1, 100, 120, 1)).isEqualTo(Copy.APPEND);
-        assertThat(respond(1, 500, 500, 2)).isEqualTo(Copy.RESTART);
+        assertThat(coverage.onResponse(new FetchPosition(1, 500, 0, 0), 600, 500, 2, 2))
+                .isEqualTo(Copy.RESTART);
+    }
+
+    @Test
+    void onlyACopyFromThisLeaderCrossesAGapAboveItsHighWatermark() {
+        assertThat(respond(1, 510, 520, 0)).isEqualTo(Copy.RESTART);
+        assertThat(respond(1, 0, NONE, 1)).isEqualTo(Copy.APPEND);
+        assertThat(respond(1, 510, 520, 2)).isEqualTo(Copy.APPEND);
+        assertThat(respond(2, 530, 540, 3)).isEqualTo(Copy.RESTART);
     }
 
     @Test

@@ -67,15 +67,16 @@ final class EndReader {
     private Future<?> findEpochEnd(TopicPartition partition) {
         LongConsumer check = client.endCheck(partition, "OffsetForLeaderEpoch at node " + host.id());
         PartitionImage newest = cluster.imageOf(partition);
+        // A replaced leader must refuse even without the current epoch. Any other may not know the newest epoch yet,
+        // and detects that only by this field, which consumers always send.
+        boolean hasOtherLeader = newest.leader() != host.id() && newest.leader() != PartitionImage.NO_LEADER;
         OffsetForLeaderEpochRequestData request = new OffsetForLeaderEpochRequestData().setReplicaId(-1);
         request.topics()
                 .add(new OffsetForLeaderTopic()
                         .setTopic(partition.topic())
                         .setPartitions(List.of(new OffsetForLeaderPartition()
                                 .setPartition(partition.partition())
-                                // A leader that stays may not know its new epoch yet, and detects that only by this
-                                // field.
-                                .setCurrentLeaderEpoch(newest.leader() == host.id() ? newest.leaderEpoch() : -1)
+                                .setCurrentLeaderEpoch(hasOtherLeader ? -1 : newest.leaderEpoch())
                                 .setLeaderEpoch(newest.leaderEpoch()))));
         return client.<OffsetForLeaderEpochResponseData>send(host.id(), request, 4)
                 .map(response ->
