@@ -89,7 +89,7 @@ final class ScheduleCommands {
         return headers;
     }
 
-    /** Any other topic would deliver at once. A user who may not read the topic's settings is trusted. */
+    /** Fails for an ordinary topic, which would ignore the delay. Skips the check if the user may not describe its configs. */
     static void requireSchedulingTopic(Cluster cluster, String topic) {
         if (Topics.exists(cluster, topic)) {
             DescribeConfigsResult settings = Topics.configs(cluster, topic);
@@ -108,9 +108,10 @@ final class ScheduleCommands {
         try (Cluster cluster = Server.cluster(call)) {
             ScheduleCommands command = new ScheduleCommands(call, cluster);
             action.accept(command);
+            command.printProblems();
             if (!command.missing.isEmpty()) {
                 throw new CommandException(
-                        "nothing waits in " + command.topic + " for " + String.join(", ", command.missing));
+                        "found no schedule in " + command.topic + " for " + String.join(", ", command.missing));
             }
             return 0;
         }
@@ -129,11 +130,14 @@ final class ScheduleCommands {
                             + latest.values().iterator().next().target()
                             + (printed < waiting ? "; --limit shows more." : "."));
         }
+    }
+
+    private void printProblems() {
         latest.values().stream()
                 .map(ScheduleListing::problem)
                 .filter(it -> !it.isEmpty())
                 .distinct()
-                .forEach(problem -> call.err().println("Due records are not delivered: " + problem));
+                .forEach(problem -> call.err().println("Deliveries are blocked: " + problem));
     }
 
     /** Merges the partitions, with one page of each in memory. */

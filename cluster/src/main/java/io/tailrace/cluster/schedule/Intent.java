@@ -19,7 +19,7 @@ public record Intent(
         String target, int targetPartitions, long readOffset, long lastDueMs, long lastOffset, List<Batch> batches) {
     public static final String KEY = "__schedule.intent";
 
-    /** The sizes of the record without its batches, and of each batch, at most. */
+    /** The maximum encoded size without batches. Each batch adds at most {@link #BATCH_BYTES}. */
     static final int BASE_BYTES = 400;
 
     static final int BATCH_BYTES = 64;
@@ -28,7 +28,7 @@ public record Intent(
     private static final String VERSION = "1";
     private static final int FIELDS = 6;
 
-    /** The identity of the batch for one partition of the target, and an offset at or below its own. */
+    /** Identifies the batch for one partition of the target. A search for it starts at {@code fromOffset}. */
     public record Batch(int partition, long fromOffset, long producerId, int sequence) {}
 
     static boolean isKey(ByteBuffer key) {

@@ -20,16 +20,17 @@ public final class Round {
     private static final int MAX_HEAP_BYTES = 4 << 20;
     private static final int MAX_BATCHES = 256;
 
-    /** What a tombstone takes in a batch beside its key. */
+    /** The size of a tombstone in a batch, without its key. */
     private static final int TOMBSTONE_BYTES = 12;
 
-    /** The objects of a record and of a header, as estimated. */
+    /** The estimated heap overhead of a record, and below of a header. */
     private static final int RECORD_HEAP_BYTES = 400;
 
     private static final int HEADER_HEAP_BYTES = 160;
 
     /**
-     * @param partition the scheduling topic's own, of {@code partitions}
+     * @param partition the partition of the scheduling topic
+     * @param partitions the scheduling topic's partition count
      */
     public record Route(int partition, int partitions, String target, int targetPartitions) {
         int partitionOf(Waiting schedule) {

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 public final class ScheduleRules {
     static final int MAX_KEY_BYTES = 4_096;
 
+    /** A node with the smallest heap cannot load a larger record into its store, and would stop there for good. */
+    private static final int MAX_RECORD_BYTES = 8 << 20;
+
     /** Bounds the time for which one batch holds its shard. */
     private static final int MAX_DECOMPRESSED_BYTES = 32 << 20;
 
@@ -66,7 +69,8 @@ public final class ScheduleRules {
 
     private static void check(Record record, LogConfig target, long wallMs) {
         if (!record.hasKey()) {
-            throw new IllegalArgumentException("it has no key, which names a schedule in this compacted topic");
+            throw new IllegalArgumentException(
+                    "it has no key, which this compacted topic needs to identify a schedule");
         }
         if (record.keySize() == 0 || record.keySize() > MAX_KEY_BYTES) {
             throw new IllegalArgumentException(
@@ -74,6 +78,10 @@ public final class ScheduleRules {
         }
         if (Intent.isKey(record.key())) {
             throw new IllegalArgumentException("the key " + Intent.KEY + " is reserved");
+        }
+        if (record.sizeInBytes() > MAX_RECORD_BYTES) {
+            throw new IllegalArgumentException("it has " + record.sizeInBytes()
+                    + " bytes without compression, and the limit is " + MAX_RECORD_BYTES);
         }
         if (!record.hasValue()) {
             return;

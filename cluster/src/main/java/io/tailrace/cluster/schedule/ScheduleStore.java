@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   t, due time, offset   the record
- *   k, key                the name of the key's entry above
- *   h                     the name of the first such entry, so that no scan passes the deleted ones before it
+ *   k, key                the store key of that record
+ *   h                     the store key of the first record; scans start there, to skip deleted entries
  *   n                     the number of waiting records
  *   i                     the {@link Intent}
  * </pre>
  */
 public final class ScheduleStore implements StoreUse {
-    /** The due time of a record that no leader has checked, which happens after a downgrade: the end of the year 9999. */
+    /** The end of the year 9999. A record without a valid due time, which 0.6.0 accepts after a downgrade, waits until then. */
     private static final long NEVER_MS = 253_402_300_799_000L;
 
     private static final byte[] HEAD = {'h'};

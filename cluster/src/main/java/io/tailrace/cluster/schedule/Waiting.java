@@ -9,7 +9,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  *
  * @param offset in the scheduling topic
  * @param record has the time at which the schedule was written
- * @param sizeBytes at least what the record takes in a batch
+ * @param sizeBytes an upper bound of the record's size in a batch
  */
 public record Waiting(long dueMs, long offset, SimpleRecord record, int sizeBytes) {
     public ByteBuffer key() {
@@ -20,7 +20,7 @@ public record Waiting(long dueMs, long offset, SimpleRecord record, int sizeByte
         return new SimpleRecord(wallMs, record.key(), record.value(), record.headers());
     }
 
-    /** A time that had passed before the schedule was written does not count. */
+    /** Returns the time since the record was due, or since it was written if that is later. */
     public long latenessMs(long wallMs) {
         return Math.max(0, wallMs - Math.max(dueMs, record.timestamp()));
     }

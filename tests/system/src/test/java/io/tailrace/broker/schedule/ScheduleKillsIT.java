@@ -13,8 +13,12 @@ import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -33,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Leaders with 256 MiB of heap are killed while they deliver to a busy target. With {@code tailrace.full}, a million
- * schedules wait, 100,000 more become due during 20 kills, and kcat reads them.
+ * schedules wait, 100,000 more become due during 20 kills, as many are cancelled, and kcat reads the target.
  */
 @Tag("cluster")
 @Timeout(3_600)
@@ -43,6 +47,12 @@ final class ScheduleKillsIT {
     private static final int DUE_PER_KILL = TestOptions.size(500, 5_000);
     private static final int PARTITIONS = 3;
     private static final String[] SETTINGS = {"min.insync.replicas", "2"};
+
+    /** The time at which the first record of each round is due. */
+    private final long[] firstDueMs = new long[KILLS];
+
+    /** The keys whose cancellation was acknowledged before their due time. */
+    private final Set<String> cancelled = new HashSet<>();
 
     @Test
     void eachScheduleIsDeliveredOnce(@TempDir Path dir) throws Exception {
@@ -55,7 +65,13 @@ final class ScheduleKillsIT {
             try (var producer = producer(cluster);
                     var other = producer(cluster);
                     var noise = Executors.newSingleThreadScheduledExecutor()) {
-                send(producer, WAITING, i -> timer("waiting-" + i, Duration.ofDays(1 + i % 365)));
+                Instant now = Instant.now();
+                send(
+                        producer,
+                        WAITING,
+                        i -> timer(
+                                "waiting-" + i,
+                                now.plus(Duration.ofDays(1 + i % 365)).toEpochMilli()));
                 awaitOnlyWaiting(cluster);
                 var busy = noise.scheduleWithFixedDelay(
                         () -> send(other, 300, i -> new ProducerRecord<>("orders", i % PARTITIONS, null, "noise")),
@@ -70,24 +86,51 @@ final class ScheduleKillsIT {
                         .as("the other producer still runs")
                         .isTrue();
             }
-            List<String> expected = IntStream.range(0, KILLS * DUE_PER_KILL)
-                    .mapToObj(i -> "due-" + i)
-                    .sorted()
-                    .toList();
             for (String isolation : List.of("read_committed", "read_uncommitted")) {
-                List<String> keys = keys(cluster, isolation).toList();
-                List<String> scheduled = keys.stream()
-                        .filter(it -> it.matches("(due|waiting)-.*"))
-                        .sorted()
-                        .toList();
-                System.out.println(isolation + ": " + scheduled.size() + " scheduled records among " + keys.size());
-                assertThat(scheduled).as(isolation).isEqualTo(expected);
+                check(isolation, read(cluster, isolation).toList());
             }
         }
     }
 
+    private void check(String isolation, List<String> lines) {
+        int[] deliveries = new int[KILLS * DUE_PER_KILL];
+        long[] maxLatenessMs = new long[KILLS];
+        for (String line : lines) {
+            String[] fields = line.split(" ", -1);
+            assertThat(line).matches(it -> !it.startsWith("waiting-") && !cancelled.contains(fields[0]), "is due");
+            if (line.startsWith("due-")) {
+                int number = number(fields[0]);
+                int round = number / DUE_PER_KILL;
+                long latenessMs = Long.parseLong(fields[1]) - dueMs(number);
+                assertThat(latenessMs).as(line).isNotNegative();
+                maxLatenessMs[round] = Math.max(maxLatenessMs[round], latenessMs);
+                deliveries[number]++;
+            }
+        }
+        System.out.printf(
+                "%s: %d of %d records were scheduled, and %d cancelled in time; highest lateness of each kill, ms: %s%n",
+                isolation,
+                IntStream.of(deliveries).sum(),
+                lines.size(),
+                cancelled.size(),
+                Arrays.toString(maxLatenessMs));
+        assertThat(IntStream.range(0, deliveries.length)
+                        .filter(i -> deliveries[i] != 1)
+                        .mapToObj(i -> "due-" + i + " arrived " + deliveries[i] + " times"))
+                .as(isolation)
+                .isEmpty();
+    }
+
+    private long dueMs(int number) {
+        return firstDueMs[number / DUE_PER_KILL] + 2_000L * (number % DUE_PER_KILL) / DUE_PER_KILL;
+    }
+
+    private static int number(String key) {
+        return Integer.parseInt(key.substring(key.indexOf('-') + 1));
+    }
+
     /** Kills when a record of this round has arrived. Each fourth kill hits a leader of the target. */
-    private static void killDuringDelivery(
+    private void killDuringDelivery(
             ClusterProcesses cluster, Admin admin, KafkaProducer<String, String> producer, int round)
             throws IOException {
         Eventually.eventually(() -> Stream.of("timers", "orders").forEach(topic -> assertThat(
@@ -103,15 +146,18 @@ final class ScheduleKillsIT {
         try (var consumer = cluster.clients().stringConsumer()) {
             consumer.assign(List.of(watched));
             consumer.position(watched);
-            send(
-                    producer,
-                    DUE_PER_KILL,
-                    i -> timer("due-" + (first + i), Duration.ofMillis(1_000 + 3_000L * i / DUE_PER_KILL)));
+            firstDueMs[round] = Instant.now().plusSeconds(2).toEpochMilli();
+            send(producer, DUE_PER_KILL, i -> timer("cancelled-" + (first + i), dueMs(first + i)));
+            send(producer, DUE_PER_KILL, i -> Schedules.cancel("timers", "cancelled-" + (first + i)));
+            long acknowledgedMs = System.currentTimeMillis();
+            IntStream.range(first, first + DUE_PER_KILL)
+                    .filter(i -> acknowledgedMs < dueMs(i))
+                    .forEach(i -> cancelled.add("cancelled-" + i));
+            send(producer, DUE_PER_KILL, i -> timer("due-" + (first + i), dueMs(first + i)));
             Eventually.await()
                     .pollInterval(Duration.ofMillis(1))
                     .until(() -> consumer.poll(Duration.ofMillis(100)).records(watched).stream()
-                            .anyMatch(it -> it.key() != null
-                                    && Integer.parseInt(it.key().substring("due-".length())) >= first));
+                            .anyMatch(it -> it.key() != null && number(it.key()) >= first));
             cluster.kill(victim);
         }
         if (round < KILLS - 1) {
@@ -133,8 +179,8 @@ final class ScheduleKillsIT {
                         "900000");
     }
 
-    private static ProducerRecord<String, String> timer(String key, Duration delay) {
-        return Schedules.after(delay, new ProducerRecord<>("timers", key, "v".repeat(100)));
+    private static ProducerRecord<String, String> timer(String key, long dueMs) {
+        return Schedules.at(Instant.ofEpochMilli(dueMs), new ProducerRecord<>("timers", key, "v".repeat(100)));
     }
 
     static void send(
@@ -161,10 +207,11 @@ final class ScheduleKillsIT {
                         .startsWith(count + " records wait"));
     }
 
-    private static Stream<String> keys(ClusterProcesses cluster, String isolation) throws Exception {
+    /** Returns the key and the timestamp of each record in the target. */
+    private static Stream<String> read(ClusterProcesses cluster, String isolation) throws Exception {
         if (!TestOptions.isFull()) {
             return cluster.clients().readAll("orders", PARTITIONS, "isolation.level", isolation).stream()
-                    .map(it -> String.valueOf(it.key()));
+                    .map(it -> it.key() + " " + it.timestamp());
         }
         String running = cluster.address(cluster.isRunning(1) ? 1 : 2);
         return Command.of(
@@ -177,7 +224,8 @@ final class ScheduleKillsIT {
                         "-e",
                         "-q",
                         "-f",
-                        "%k\n",
+                        "%k %T\n",
+                        "-Xlog_level=0",
                         "-X",
                         "isolation.level=" + isolation)
                 .run()

@@ -12,6 +12,7 @@ import io.tailrace.client.Schedules;
 import io.tailrace.support.Command;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.Golden;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +28,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -46,7 +53,10 @@ final class SchedulesBenchmark {
     private static final int BURST = 100_000;
 
     /** All records of a phase must be written in this time before the first is due. */
-    private static final int LEAD_MS = 30_000;
+    private static final int LEAD_MS = 15_000;
+
+    /** A phase ends this long after its last record was due. */
+    private static final int MAX_LATENESS_MS = 60_000;
 
     private static final int VALUE_BYTES = 100;
 
@@ -65,17 +75,22 @@ final class SchedulesBenchmark {
                         .formatted(WAITING, BURST),
                 "|---|---|---|---|---|"));
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 1)) {
-            cluster.start(1, NodeJvm.measured(List.of("-Xmx256m")));
+            cluster.start(1, NodeJvm.measured(List.of("@" + Golden.REPOSITORY.resolve("bin/jvm/broker"), "-Xmx256m")));
             StockClients clients = cluster.clients();
             try (var producer = clients.stringProducer("batch.size", "262144");
                     var consumer = clients.stringConsumer("auto.offset.reset", "earliest")) {
                 consumer.assign(List.of(clients.topic("due", 1)));
                 clients.topic("timers", 1, "schedule.target", "due");
+                Node node = new Node(producer, consumer);
+                long emptyKib = liveHeapKib(cluster.pid(1));
                 rows.add(measure(
                         "Tailrace",
-                        new Node(producer, consumer),
+                        node,
                         cluster.pid(1),
                         () -> ScheduleKillsIT.awaitWaiting(clients.address(), WAITING)));
+                System.out.println(rows.getLast());
+                System.out.println("live heap, KiB: " + emptyKib + " empty, " + liveHeapKib(cluster.pid(1)) + " now");
+                measureOtherProducer(clients, node);
             }
         }
         try {
@@ -85,6 +100,47 @@ final class SchedulesBenchmark {
         } finally {
             rows.forEach(System.out::println);
         }
+    }
+
+    private static long liveHeapKib(long pid) throws Exception {
+        String histogram = Command.of(Command.jdkTool("jcmd"), Long.toString(pid), "GC.class_histogram")
+                .run()
+                .assertSuccess()
+                .strip();
+        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) / 1_024;
+    }
+
+    /** Prints the latency of 200 writes a second to another topic, before and during a further burst. */
+    private static void measureOtherProducer(StockClients clients, Node node) throws IOException {
+        clients.topic("other", 1);
+        NavigableMap<Long, Long> microsBySendMs = new ConcurrentSkipListMap<>();
+        long dueMs;
+        long endMs;
+        try (var other = clients.stringProducer("linger.ms", "0");
+                var timer = Executors.newSingleThreadScheduledExecutor()) {
+            Runnable send = () -> {
+                long sendMs = System.currentTimeMillis();
+                long startNanos = System.nanoTime();
+                var unused = other.send(
+                        new ProducerRecord<>("other", "v"),
+                        (written, error) -> microsBySendMs.put(
+                                sendMs, error == null ? (System.nanoTime() - startNanos) / 1_000 : Long.MAX_VALUE));
+            };
+            var sending = timer.scheduleAtFixedRate(send, 0, 5, TimeUnit.MILLISECONDS);
+            long burstMs = lateness(node, "again", BURST, 0)[BURST - 1];
+            endMs = System.currentTimeMillis();
+            dueMs = endMs - burstMs;
+            assertThat(sending.cancel(false)).isTrue();
+        }
+        System.out.printf(
+                "p99 of another producer, microseconds: %d before a burst, %d during its %d ms%n",
+                p99(microsBySendMs.subMap(dueMs - LEAD_MS / 2, dueMs - 100)),
+                p99(microsBySendMs.subMap(dueMs, endMs)),
+                endMs - dueMs);
+    }
+
+    private static long p99(Map<Long, Long> samples) {
+        return samples.values().stream().sorted().toList().get(samples.size() * 99 / 100);
     }
 
     private static String measureNats(String program, Path dir) throws Exception {
@@ -107,15 +163,22 @@ final class SchedulesBenchmark {
         long tomorrowMs = Instant.now().plus(Duration.ofDays(1)).toEpochMilli();
         server.schedule("waiting", WAITING, i -> tomorrowMs + 1_000L * i);
         awaitLoaded.run();
-        lateness(server, "warm", STEADY, 1);
+        assertThat(lateness(server, "warm", STEADY, 1).length).isEqualTo(STEADY);
         long[] steady = lateness(server, "steady", STEADY, 1);
+        assertThat(steady.length).isEqualTo(STEADY);
         long[] burst = lateness(server, "burst", BURST, 0);
         long residentKib = Long.parseLong(
                 Files.readString(Path.of("/proc/" + pid + "/status")).replaceAll("(?s).*VmRSS:\\s*(\\d+).*", "$1"));
-        return "| %s | %d | %d | %d | %d |"
-                .formatted(name, steady[STEADY / 2], steady[STEADY * 99 / 100], burst[BURST - 1], residentKib / 1_024);
+        return "| %s | %d | %d | %s | %d |"
+                .formatted(
+                        name,
+                        steady[STEADY / 2],
+                        steady[STEADY * 99 / 100],
+                        burst.length == BURST ? burst[BURST - 1] : "only " + burst.length + " after " + MAX_LATENESS_MS,
+                        residentKib / 1_024);
     }
 
+    /** Returns the lateness of the records that have arrived, in ascending order. */
     private static long[] lateness(Server server, String prefix, int count, long gapMs) throws IOException {
         long firstMs = Instant.now().plusMillis(LEAD_MS).toEpochMilli();
         server.schedule(prefix, count, i -> firstMs + gapMs * i);
@@ -123,13 +186,16 @@ final class SchedulesBenchmark {
                 .as("the writes have ended before the measurement")
                 .isLessThan(firstMs);
         long[] lateMs = new long[count];
-        for (int received = 0; received < count; ) {
+        int received = 0;
+        while (received < count && System.currentTimeMillis() - firstMs < gapMs * count + MAX_LATENESS_MS) {
             for (String value : server.receive()) {
                 lateMs[received++] = System.currentTimeMillis() - Long.parseLong(value.strip());
             }
         }
-        Arrays.sort(lateMs);
-        return lateMs;
+        long[] sorted = Arrays.stream(lateMs, 0, received).sorted().toArray();
+        System.out.println(prefix + ": " + received + " of " + count + " records arrived; lateness in ms: "
+                + Arrays.stream(sorted).summaryStatistics());
+        return sorted;
     }
 
     private static String value(long dueMs) {
@@ -165,7 +231,7 @@ final class SchedulesBenchmark {
 
         Nats(Socket socket) throws IOException {
             socket.setTcpNoDelay(true);
-            socket.setSoTimeout(600_000);
+            socket.setSoTimeout(LEAD_MS + MAX_LATENESS_MS);
             in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
             out = new BufferedWriter(new OutputStreamWriter(socket.getOutputStream(), UTF_8));
             out.write("CONNECT {\"verbose\":false,\"headers\":true}\r\nSUB inbox 1\r\n");
@@ -205,7 +271,12 @@ final class SchedulesBenchmark {
         @Override
         public List<String> receive() throws IOException {
             while (true) {
-                String line = in.readLine();
+                String line;
+                try {
+                    line = in.readLine();
+                } catch (SocketTimeoutException silent) {
+                    return List.of();
+                }
                 if (line == null || line.startsWith("-ERR")) {
                     throw new IOException("NATS has ended the connection: " + line);
                 } else if (line.equals("PING")) {

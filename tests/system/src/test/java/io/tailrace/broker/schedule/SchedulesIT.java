@@ -86,7 +86,7 @@ final class SchedulesIT {
     }
 
     @Test
-    void aTransactionCountsWhenItCommits() throws Exception {
+    void aTransactionCountsWhenItCommitsAndIsReportedWhileItBlocks() throws Exception {
         create("payments");
         send(timer("payments", "kept", LATER));
         try (var transactions = node.stringProducer("transactional.id", "payer", "transaction.timeout.ms", "600000")) {
@@ -97,9 +97,13 @@ final class SchedulesIT {
             transactions.abortTransaction();
             transactions.beginTransaction();
             transactions.send(timer("payments", "committed", NOW)).get();
+            send(timer("payments", "behind", NOW));
+            assertThat(run(1, "schedules cancel payments-timers behind"))
+                    .contains("a transaction is open", "not listed");
+            awaitStatus("payments-timers cannot be delivered: a transaction is open");
             transactions.commitTransaction();
         }
-        assertThat(delivered("payments", 1)).extracting(ConsumerRecord::key).containsExactly("committed");
+        assertThat(delivered("payments", 2)).extracting(ConsumerRecord::key).containsExactly("committed", "behind");
         run(0, "schedules payments-timers kept");
     }
 
@@ -150,9 +154,9 @@ final class SchedulesIT {
                 Schedules.after(NOW, new ProducerRecord<>("late-timers", "large", "v".repeat(3_000))),
                 timer("late", "cancelled", NOW),
                 timer("late", "last", NOW));
-        Eventually.eventually(() -> assertThat(status()).contains("schedules-stuck", "the target late does not exist"));
+        awaitStatus("schedules-stuck", "the target late does not exist");
         node.topic("late", 1, "max.message.bytes", "2000");
-        Eventually.eventually(() -> assertThat(status()).contains("late-0 rejects", "max.message.bytes"));
+        awaitStatus("late-0 rejects", "max.message.bytes");
         assertThat(run(0, "schedules cancel late-timers cancelled")).contains("already due");
 
         run(0, "topics alter late --config max.message.bytes=4000");
@@ -255,6 +259,14 @@ final class SchedulesIT {
     private static List<ConsumerRecord<String, String>> delivered(String topic, int count) {
         return Eventually.await()
                 .until(() -> node.readAll(topic, 1, "fetch.max.wait.ms", "10"), it -> it.size() >= count);
+    }
+
+    /** Polls seldom, because a problem is reported only after ten seconds. */
+    private static void awaitStatus(String... texts) {
+        Eventually.await()
+                .pollInterval(Duration.ofSeconds(1))
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(status()).contains(texts));
     }
 
     private static String status() throws Exception {

@@ -44,7 +44,7 @@ public final class Outbox {
     private static final long READ_WAIT_MS = 5_000;
     private static final long WRITE_TIMEOUT_MS = 30_000;
 
-    /** An older end is still correct, but makes a search longer. */
+    /** The target's end offset is cached for this long. An older one is still correct, but makes a search longer. */
     private static final long MAX_END_AGE_MS = 1_000;
 
     private static final short ACKS_ALL = -1;
@@ -54,7 +54,7 @@ public final class Outbox {
     private static final long EARLIEST = -2;
 
     /**
-     * The place of one batch. The target stores only the first batch that is written to a slot.
+     * The producer id and sequence of one batch. The target stores only the first batch that is written to a slot.
      *
      * @param fromOffset a committed end of the target, so no truncation can put the batch below it
      */
@@ -104,7 +104,7 @@ public final class Outbox {
         next.clear();
     }
 
-    /** Writes a batch with acks=all. A retry must use the same slot, and may leave records out. */
+    /** Writes a batch with acks=all. A retry must use the same slot and the same records. */
     public Future<Append.Result> write(Slot slot, List<SimpleRecord> records) {
         MemoryRecords batch = MemoryRecords.withIdempotentRecords(
                 Compression.NONE, slot.producerId, PRODUCER_EPOCH, slot.sequence, records.toArray(SimpleRecord[]::new));
@@ -126,6 +126,23 @@ public final class Outbox {
                         new NextSlot(new Slot(slot.target, end, slot.producerId, sequence), SteadyClock.nowMs()));
             }
             return result;
+        });
+    }
+
+    /**
+     * Like {@link #write}, but a retry may leave records out. If the first attempt was stored, the target rejects such a
+     * retry as out of order and not as a duplicate. So this method then searches for the first attempt.
+     */
+    public Future<Append.Result> writeOrFind(Slot slot, List<SimpleRecord> records) {
+        return write(slot, records).compose(result -> {
+            if (!isSlotLost(result.error())) {
+                return Future.succeededFuture(result);
+            }
+            reset();
+            return search(slot.target, slot.fromOffset, slot::holds)
+                    .map(first -> first.isFound
+                            ? new Append.Result(Errors.NONE, first.offset, -1, -1, List.of(), null)
+                            : result);
         });
     }
 

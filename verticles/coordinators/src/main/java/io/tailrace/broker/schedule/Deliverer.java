@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * Delivers the due records of one partition during one leader epoch, through an {@link Outbox}.
  *
  * <p>A round saves an {@link Intent}, and writes those of its schedules that still wait. Their tombstones are saved with
- * the next intent. After any failure, the deliverer forgets what it knows, and recovers from the log as a new leader does.
+ * the next intent. After any failure, the deliverer discards its state, and recovers from the log as a new leader does.
  *
  * <p>Confined to a worker context, except for {@link #stop}, {@link #waiting} and {@link #problem}.
  */
@@ -49,11 +50,14 @@ final class Deliverer {
     /** A step of the wall clock is noticed after this time. */
     private static final long CLOCK_CHECK_MS = 1_000;
 
-    private static final long IDLE_WAIT_MS = 60_000;
+    /** An idle deliverer checks this often that the store has reached the end of the log. */
+    private static final long IDLE_WAIT_MS = 5_000;
+
+    private static final String NO_MEMORY = "other partitions use all the memory for deliveries";
     private static final long MEMORY_WAIT_MS = 20;
     private static final long STUCK_MS = 10_000;
 
-    /** No claim fences this leader's own write, so one without a result may arrive until its request has expired. */
+    /** A write that has timed out may still reach the target for this long, because a leader cannot fence itself. */
     private static final long DOUBT_MS = 60_000;
 
     private final Context context;
@@ -67,6 +71,7 @@ final class Deliverer {
 
     private boolean hasIntent;
     private long doubtUntilMs;
+    private long nextCatchUpMs = Long.MIN_VALUE;
     private long chargedBytes;
     private int failures;
     private @Nullable Settings settings;
@@ -115,7 +120,7 @@ final class Deliverer {
         context.owner().setTimer(BACKOFF.delayMs(failures++), timer -> start());
     }
 
-    /** @param idleMs how long the deliverer may now rest */
+    /** @param idleMs how long the deliverer is about to sleep, which does not count as being stuck */
     private void onProgress(long idleMs) {
         failures = 0;
         stuckAtMs = SteadyClock.nowMs() + idleMs + STUCK_MS;
@@ -124,14 +129,14 @@ final class Deliverer {
 
     private Future<?> step() {
         if (hasIntent) {
-            // Whatever keeps the next round from starting must not delay the tombstones of the last.
+            // If planning fails, save the tombstones anyway. The next step plans again, and reports the failure.
             return Future.succeededFuture()
                     .compose(now -> plan())
                     .transform(next -> next.succeeded() && next.result().isPresent()
                             ? deliver(next.result().get())
                             : save(null, List.of()).compose(saved -> yieldMemory()));
         }
-        return plan().compose(next -> next.isPresent() ? deliver(next.get()) : rest());
+        return plan().compose(next -> next.isPresent() ? deliver(next.get()) : sleep());
     }
 
     /** @param found the partitions that already have their batch */
@@ -158,14 +163,15 @@ final class Deliverer {
         }
     }
 
-    /** If the memory is used up, the partitions that wait for it come first. */
+    /** Releases this round's memory, and pauses if other partitions may be waiting for it. */
     private Future<Void> yieldMemory() {
         boolean isContended = deps.memory().isOverLimit();
         charge(0);
         return isContended ? context.owner().timer(MEMORY_WAIT_MS) : Future.succeededFuture();
     }
 
-    private Future<Void> rest() {
+    /** Waits until a record is due or the store changes. */
+    private Future<Void> sleep() {
         charge(0);
         try (StoreSnapshot store = log.snapshot()) {
             long dueMs = nextDueMs(store);
@@ -175,14 +181,22 @@ final class Deliverer {
                 waitMs = Math.clamp(dueMs - System.currentTimeMillis(), 1, CLOCK_CHECK_MS);
             }
             if (waitMs == 1 && deps.memory().isOverLimit()) {
-                failure = "other partitions use the memory for deliveries";
+                failure = NO_MEMORY;
                 return context.owner().timer(MEMORY_WAIT_MS);
             }
             onProgress(waitMs);
-            return log.whenApplied(store.offset() + 1, waitMs)
-                    .andThen(woken -> onProgress(0))
-                    .mapEmpty();
+            return log.whenApplied(store.offset() + 1, waitMs).compose(woken -> afterSleep());
         }
+    }
+
+    /** Due records may be hidden behind an open transaction. The wait for the end of the log makes the status report that. */
+    private Future<Void> afterSleep() {
+        onProgress(0);
+        if (SteadyClock.nowMs() < nextCatchUpMs) {
+            return Future.succeededFuture();
+        }
+        nextCatchUpMs = SteadyClock.nowMs() + IDLE_WAIT_MS;
+        return log.catchUp();
     }
 
     /** Also updates the number of waiting records. */
@@ -203,7 +217,7 @@ final class Deliverer {
                 return Future.succeededFuture();
             }
             if (deps.memory().isOverLimit()) {
-                return Future.failedFuture("other partitions use the memory for deliveries");
+                return Future.failedFuture(NO_MEMORY);
             }
             round = Round.of(
                     store, intent, partition.partition(), own().partitions().size());
@@ -261,7 +275,7 @@ final class Deliverer {
         });
     }
 
-    /** @param onSettled called unless the target may have the batch without this leader's knowledge */
+    /** @param onSettled called when it is certain whether the target has the batch */
     private Future<Void> write(Plan plan, Intent.Batch batch, List<Waiting> schedules, Runnable onSettled) {
         if (schedules.isEmpty() || plan.found.contains(batch.partition())) {
             delivered.addAll(schedules);
@@ -278,7 +292,7 @@ final class Deliverer {
             return Future.succeededFuture();
         }
         Outbox.Slot slot = slot(plan.target, batch);
-        return outbox.write(
+        return outbox.writeOrFind(
                         slot,
                         schedules.stream().map(it -> it.deliveredAt(wallMs)).toList())
                 .otherwise(Append.Result.refused(Errors.REQUEST_TIMED_OUT))
@@ -358,8 +372,13 @@ final class Deliverer {
     }
 
     Future<ScheduleListing> list(ScheduleListing.Query query) {
-        return log.readCurrent(store -> new ScheduleListing(
-                targetName(), ScheduleStore.count(store), problem().orElse(failure), ScheduleStore.list(store, query)));
+        return log.readCurrent((store, isIncomplete) -> new ScheduleListing(
+                targetName(),
+                ScheduleStore.count(store),
+                isIncomplete
+                        ? ScheduleLog.OPEN_TRANSACTION + "; records written since it began are not listed"
+                        : problem().orElse(failure),
+                ScheduleStore.list(store, query)));
     }
 
     /** Returns the number of waiting records, or NaN before the store is loaded. */
@@ -367,17 +386,15 @@ final class Deliverer {
         return waiting;
     }
 
+    /** Returns the cause if the partition has been unable to deliver for {@link #STUCK_MS}. */
     Optional<String> problem() {
-        String cause = failure;
-        if (SteadyClock.nowMs() < stuckAtMs) {
-            return Optional.empty();
-        }
-        if (!cause.isEmpty()) {
-            return Optional.of(cause);
-        }
-        return Optional.of(
-                log.awaitsStore()
-                        ? "a transaction in the scheduling topic is open, or its store is behind"
-                        : "the replicas of the scheduling topic or of the target do not respond");
+        return SteadyClock.nowMs() < stuckAtMs
+                ? Optional.empty()
+                : Stream.of(
+                                log.waitReason(),
+                                failure,
+                                "the replicas of the scheduling topic or of the target do not respond")
+                        .filter(it -> !it.isEmpty())
+                        .findFirst();
     }
 }

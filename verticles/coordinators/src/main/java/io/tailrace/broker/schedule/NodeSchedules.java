@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a {@link Deliverer} for each partition of a scheduling topic that this node leads.  Thread-safe. */
+/** Runs a {@link Deliverer} for each partition of a scheduling topic that this node leads. Thread-safe. */
 public final class NodeSchedules {
 
     private static final int MAX_PROBLEMS = 10;

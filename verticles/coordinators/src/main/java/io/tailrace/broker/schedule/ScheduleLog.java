@@ -21,7 +21,7 @@ import io.vertx.core.Promise;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -29,8 +29,16 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** A partition of a scheduling topic as its leader sees it in one epoch: the log, and the store that follows it. Confined to a worker context. */
+/**
+ * Appends to one partition of a scheduling topic, and reads its store, during one leader epoch. Confined to a worker context.
+ */
 final class ScheduleLog {
+    static final String OPEN_TRANSACTION = "a transaction is open in the scheduling topic";
+    private static final String STORE_BEHIND = "the store is still loading the scheduling topic";
+
+    /** If the store does not reach an offset in this time, the leader looks for the cause. */
+    private static final long USUAL_WAIT_MS = 1_000;
+
     private static final long WRITE_TIMEOUT_MS = 30_000;
     private static final long STORE_WAIT_MS = 5_000;
     private static final short ACKS_ALL = -1;
@@ -44,7 +52,7 @@ final class ScheduleLog {
     /** A store below this offset may lack an intent or a tombstone of this leader or of its predecessors. */
     private long minOffset;
 
-    private volatile boolean awaitsStore;
+    private volatile String waitReason = "";
     private volatile boolean isClosed;
 
     ScheduleLog(Context context, ScheduleDependencies deps, LeaderClaim claim) {
@@ -63,12 +71,12 @@ final class ScheduleLog {
         return isClosed;
     }
 
-    /** Any thread may call this. */
-    boolean awaitsStore() {
-        return awaitsStore;
+    /** Returns why the current wait for the store takes long, or an empty string. Any thread may call this. */
+    String waitReason() {
+        return waitReason;
     }
 
-    /** Returns a state that has all that this leader has saved or caught up with. The caller must close it. */
+    /** Returns a snapshot that includes the last {@link #save} or {@link #catchUp}. The caller must close it. */
     StoreSnapshot snapshot() {
         return snapshot(minOffset);
     }
@@ -77,7 +85,7 @@ final class ScheduleLog {
         StoreSnapshot snapshot = deps.stores().snapshot(partition);
         try {
             if (isClosed || snapshot.offset() < offset) {
-                throw new IllegalStateException(isClosed ? "the leader has changed" : "the store is being built");
+                throw new IllegalStateException(isClosed ? "the leader has changed" : STORE_BEHIND);
             }
             return snapshot;
         } catch (RuntimeException e) {
@@ -86,17 +94,30 @@ final class ScheduleLog {
         }
     }
 
-    /** Reads the committed state for a client. The look-up of the end passes the gate. */
-    <T> Future<T> readCurrent(Function<StoreSnapshot, T> reader) {
-        return end(Isolation.READ_COMMITTED)
-                .compose(end -> whenApplied(end, STORE_WAIT_MS).map(applied -> {
-                    try (StoreSnapshot store = snapshot(end)) {
-                        return reader.apply(store);
+    /**
+     * Reads the store for a client. Fails on a replaced leader, because the look-up of the high watermark does.
+     *
+     * @param reader also gets true if an open transaction keeps acknowledged records out of the store
+     */
+    <T> Future<T> readCurrent(BiFunction<StoreSnapshot, Boolean, T> reader) {
+        return end(Isolation.READ_UNCOMMITTED)
+                .compose(highWatermark -> awaitStable(highWatermark).map(stable -> {
+                    try (StoreSnapshot store = snapshot(stable)) {
+                        return reader.apply(store, store.offset() < highWatermark);
                     }
                 }));
     }
 
-    /** Completes when the store has all that the log has now. */
+    /** Waits for the store to reach the high watermark, or else the last stable offset, and returns that offset. */
+    private Future<Long> awaitStable(long highWatermark) {
+        return whenApplied(highWatermark, USUAL_WAIT_MS)
+                .compose(isApplied -> isApplied
+                        ? Future.succeededFuture(highWatermark)
+                        : end(Isolation.READ_COMMITTED).compose(stable -> whenApplied(stable, STORE_WAIT_MS)
+                                .map(stable)));
+    }
+
+    /** Completes when the store has reached the current log end offset. */
     Future<Void> catchUp() {
         return end(Isolation.LOG_END).compose(this::await);
     }
@@ -142,24 +163,40 @@ final class ScheduleLog {
         return Future.fromCompletionStage(deps.stores().whenApplied(partition, offset, timeoutMs), context);
     }
 
-    /** Has no time limit, because overlapping transactions could keep each newer offset out of reach. */
+    /** Waits without a timeout: a retry would wait for a later offset, which overlapping transactions could block again. */
     private Future<Void> await(long offset) {
         Promise<Void> done = Promise.promise();
         minOffset = offset;
-        awaitsStore = true;
         await(offset, done);
         return done.future();
     }
 
     private void await(long offset, Promise<Void> done) {
-        whenApplied(offset, STORE_WAIT_MS).onFailure(done::fail).onSuccess(isApplied -> {
+        whenApplied(offset, USUAL_WAIT_MS).onFailure(done::fail).onSuccess(isApplied -> {
             if (isApplied || isClosed) {
-                awaitsStore = false;
+                waitReason = "";
                 done.complete();
             } else {
-                await(offset, done);
+                explainWait(offset).onComplete(reason -> {
+                    waitReason = reason.succeeded()
+                            ? reason.result()
+                            : String.valueOf(reason.cause().getMessage());
+                    await(offset, done);
+                });
             }
         });
+    }
+
+    private Future<String> explainWait(long offset) {
+        return end(Isolation.READ_UNCOMMITTED)
+                .compose(highWatermark -> end(Isolation.READ_COMMITTED).map(stable -> {
+                    if (stable >= offset) {
+                        return STORE_BEHIND;
+                    }
+                    return stable < highWatermark
+                            ? OPEN_TRANSACTION
+                            : "the newest records of the scheduling topic are not replicated yet";
+                }));
     }
 
     private Future<Long> end(Isolation isolation) {
