@@ -4,6 +4,7 @@ package io.tailrace.broker.schedule;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.bench.LiveHeap;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.RunsAlone;
@@ -103,11 +104,7 @@ final class SchedulesBenchmark {
     }
 
     private static long liveHeapKib(long pid) throws Exception {
-        String histogram = Command.of(Command.jdkTool("jcmd"), Long.toString(pid), "GC.class_histogram")
-                .run()
-                .assertSuccess()
-                .strip();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) / 1_024;
+        return LiveHeap.bytes(pid).orElseThrow() / 1_024;
     }
 
     /** Prints the latency of 200 writes a second to another topic, before and during a further burst. */
