@@ -56,8 +56,8 @@ spec:
     metadata: { labels: { app: tailrace } }
     spec:
       # Pods that stop together wait until other nodes have what only they had: an hour at most. A restart takes seconds.
-      # This is controlled.shutdown.wait.ms, and 60 s for the rest of a stop.
-      terminationGracePeriodSeconds: 3640
+      # This is controlled.shutdown.wait.ms, 60 s for the rest of a stop, and the preStop hook.
+      terminationGracePeriodSeconds: 3645
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -106,6 +106,8 @@ spec:
           startupProbe: { httpGet: { path: "/readyz?replicas=in-sync", port: http }, periodSeconds: 3, failureThreshold: 28800 }
           # Fails while another cluster serves behind the same name. The limits let a busy node stay ready.
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 3, timeoutSeconds: 10, failureThreshold: 3 }
+          # Without this delay, a node can close its ports while the service still sends it new connections.
+          lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
           livenessProbe: { tcpSocket: { port: quorum }, periodSeconds: 10, failureThreshold: 6 }
           # The heap is a quarter of the limit, buffers three eighths.
           resources:

@@ -145,7 +145,8 @@ prometheus:
 stateless:
   enabled: false
   # Whether the services send browsers and relayed clients only to these pods.
-  # auto: in a new release, and from the first upgrade that finds one of them ready. Until then, storage pods serve too.
+  # auto: yes, but after the upgrade that adds them, storage pods serve too until an upgrade finds a stateless pod ready.
+  # Argo CD and "helm template" cannot detect that upgrade, so set false while you add the pods.
   exclusive: auto
   # Keys that replace those of "config" in these pods
   config: {}

@@ -1,16 +1,16 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{/*
-Defines the shell function "api METHOD PATH [PATCH]", which prints the response of the Kubernetes API, or fails with it.
+Defines the shell function "api METHOD PATH [PATCH [TYPE]]", which prints the response of the Kubernetes API, or fails with it.
 The image has OpenSSL but neither kubectl nor curl, and a second image would have to be mirrored and kept up to date.
 */}}
 {{- define "tailrace.api" -}}
 api() {
-  response=$(printf '%s %s HTTP/1.0\r\nAuthorization: Bearer %s\r\nContent-Type: application/merge-patch+json\r\nContent-Length: %s\r\n\r\n%s' \
-      "$1" "$2" "$(cat /etc/tailrace-api/token)" "${#3}" "$3" |
+  response=$(printf '%s %s HTTP/1.0\r\nAuthorization: Bearer %s\r\nContent-Type: application/%s\r\nContent-Length: %s\r\n\r\n%s' \
+      "$1" "$2" "$(cat /etc/tailrace-api/token)" "${4:-merge-patch+json}" "${#3}" "$3" |
     timeout 30 openssl s_client -quiet -verify_quiet -verify_return_error -CAfile /etc/tailrace-api/ca.crt -no-CApath -no-CAstore \
       -verify_hostname kubernetes.default.svc -connect kubernetes.default.svc:443 2>&1)
   case $response in
-    'HTTP/1.'?' 200 '*) printf '%s\n' "$response" ;;
+    'HTTP/1.'?' 20'[01]' '*) printf '%s\n' "$response" ;;
     *) printf '%s %s failed: %s\n' "$1" "$2" "$response" >&2; return 1 ;;
   esac
 }

@@ -44,7 +44,7 @@ spec:
   type: {{ . }}
   {{- end }}
   selector: {{- include "tailrace.frontSelector" . | nindent 4 }}
-  # By its name, the port leaves out the pods that do not have it yet.
+  # A named targetPort excludes the pods that do not have this port yet.
   ports:
     - { name: {{ ternary "http" "https" (eq $port 80) }}, port: {{ $port }}, targetPort: browsers{{ with $service.nodePort }}, nodePort: {{ int . }}{{ end }} }
 {{- if $ingress.host }}

@@ -55,21 +55,7 @@ spec:
   {{- end }}
   privateKey: { encoding: PKCS8 }
   additionalOutputFormats: [{ type: CombinedPEM }]
-{{- else if not (include "tailrace.isConnected" .) }}
-# A Job fills both. NAME-authority has a type that cannot be empty, so this authority has another name.
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ $name }}-ca
-  labels: {{- include "tailrace.labels" . | nindent 4 }}
-  annotations: { helm.sh/resource-policy: keep }
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ $secret }}
-  labels: {{- include "tailrace.labels" . | nindent 4 }}
-{{- else }}
+{{- else if include "tailrace.isConnected" . }}
 {{- /* The authority outlives the release, so clients keep their trust. The certificate is replaced when its names change. */}}
 {{- $stored := (lookup "v1" "Secret" .Release.Namespace (print $name "-authority")).data }}
 {{- $authority := dict }}

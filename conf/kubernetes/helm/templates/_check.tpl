@@ -1,7 +1,16 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/* Returns the values that an image of 0.6.0 cannot serve with this chart, or nothing. */}}
+{{- define "tailrace.needsNewImage" -}}
+{{- if include "tailrace.applies" . }}admin, users and topics
+{{- else if and .Values.tls.secret (eq .Values.tls.file "tls-combined.pem") }}tls.secret
+{{- else if .Values.acceptedClusterSecret }}acceptedClusterSecret
+{{- else if include "tailrace.servesBrowsers" . }}the port for browsers
+{{- end }}
+{{- end }}
+
 {{/*
 Before an upgrade, a Job checks the new settings with the new image. It has a container for each StatefulSet, with the variables,
-Secrets and ConfigMaps of its nodes. All are optional for Kubernetes, so that the script can name a missing one.
+Secrets and ConfigMaps of its nodes. They are marked optional, so that the pod starts and the script can name a missing one.
 */}}
 {{- define "tailrace.checkScript" -}}
 fail() { echo "$* No pod was changed." >&2; exit 2; }
@@ -28,8 +37,8 @@ POD_NAME=check-0 ADMIN_PASSWORD=${ADMIN_PASSWORD:-unknown}
 {{ include "tailrace.exports" . }}
 bin/tailrace check-config{{ if .isPartial }} --keys{{ end }} && exit
 case $(bin/tailrace version) in
-  {{- if include "tailrace.applies" . }}
-  'tailrace 0.'[0-6].*) fail "This chart needs an image of 0.7.0 or later for users and topics. Use the chart of the image's release." ;;
+  {{- with include "tailrace.needsNewImage" . }}
+  'tailrace 0.'[0-6].*) fail "This chart needs an image of 0.7.0 or later for {{ . }}. Use the chart of the image's release." ;;
   {{- else }}
   'tailrace 0.'[0-6].*) echo "An image before 0.7.0 cannot check its settings." ;;
   {{- end }}
@@ -73,7 +82,7 @@ esac
     {{- end }}
     {{- $_ := set $source "optional" true }}
   {{- else }}
-    {{- /* The volume may be attached to a node's machine, or be filled by another container. It counts if a setting names it. */}}
+    {{- /* The Job cannot mount this volume. If a setting may refer to it, the Job checks only the keys. */}}
     {{- $isPartial = or $isPartial $node.envFrom (contains (trimSuffix "/" .mountPath) (toJson $node.env)) }}
     {{- $volume = dict }}
   {{- end }}
@@ -89,7 +98,10 @@ esac
 {{- end }}
 
 {{- define "tailrace.resources.check" }}
-{{- /* As with the Job for rollbacks, "kubectl apply" could not run it in time. */}}
+{{- if and (hasPrefix "0.6.0" (toString .Values.image.tag)) (include "tailrace.needsNewImage" .) }}
+{{- fail (printf "this chart needs an image of 0.7.0 or later for %s; change image.tag, or use the chart of 0.6.0" (include "tailrace.needsNewImage" .)) }}
+{{- end }}
+{{- /* Plain "helm template" omits the Job, because "kubectl apply" would change the pods without waiting for it. */}}
 {{- if and (ne (toString .Values.check) "never") (int .Values.replicas) (.Capabilities.APIVersions.Has "apps/v1/StatefulSet") }}
 {{- $job := include "tailrace.job" (merge (dict "task" "check" "hook" "pre-upgrade" "script" "" "arguments" list) .) | fromYaml }}
 {{- $pod := $job.spec.template.spec }}

@@ -124,7 +124,7 @@ spec:
       {{- end }}
 {{- end }}
 
-{{/* Takes the chart, the name of a Job's account, and the kind and the names of the objects that it may change. */}}
+{{/* Takes the chart, the name of a Job's account, and the resource, the verbs and the object names of its Role. */}}
 {{- define "tailrace.jobAccount" -}}
 {{- $account := index . 1 }}
 {{- with first . }}
@@ -140,7 +140,7 @@ kind: Role
 metadata:
   name: {{ $account }}
   labels: {{- include "tailrace.labels" . | nindent 4 }}
-rules: [{ apiGroups: [""], resources: [{{ index $ 2 }}], resourceNames: {{ toJson (last $) }}, verbs: [get, patch] }]
+rules: [{ apiGroups: [""], resources: [{{ index $ 2 }}], resourceNames: {{ toJson (last $) }}, verbs: [{{ index $ 3 }}] }]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

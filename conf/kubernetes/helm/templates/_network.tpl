@@ -1,15 +1,17 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{/*
-The kind of pods that takes browsers and relays clients; empty for both. A selector changes at once, so it leaves the storage
-pods only if a stateless one is known to be ready, or if no pod serves yet.
+Returns the component whose pods serve browsers and relay clients, or nothing for all pods. A selector changes at once, so the
+upgrade that adds stateless pods keeps the storage pods in it. A render without access to Kubernetes cannot recognize that upgrade.
 */}}
 {{- define "tailrace.front" -}}
 {{- $exclusive := toString .Values.stateless.exclusive }}
 {{- if not .Values.stateless.enabled }}storage
 {{- else if eq $exclusive "true" }}stateless
-{{- else if and (ne $exclusive "false") (include "tailrace.isConnected" .) }}
-{{- $ready := (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "tailrace.statelessName" .)).status | default dict }}
-{{- if or .Release.IsInstall $ready.readyReplicas }}stateless{{ end }}
+{{- else if ne $exclusive "false" }}
+{{- $service := lookup "v1" "Service" .Release.Namespace (print (include "tailrace.name" .) "-http") }}
+{{- $usesStorage := and $service (ne (dig "spec" "selector" "app.kubernetes.io/component" "" $service) "stateless") }}
+{{- $status := (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "tailrace.statelessName" .)).status | default dict }}
+{{- if or (not $usesStorage) $status.readyReplicas }}stateless{{ end }}
 {{- end }}
 {{- end }}
 
@@ -28,8 +30,8 @@ app.kubernetes.io/component: {{ . }}
 {{- end }}
 
 {{/*
-Takes the chart and its resources. A node serves HTTP without a login because port 9092 does, and cannot know that only the
-former is published.
+Takes the chart and its resources. A node serves HTTP without a login if port 9092 needs none. Only the chart knows which
+ports are published, so it must make this check.
 */}}
 {{- define "tailrace.refuseAnonymousAdmin" }}
 {{- $external := (first .).Values.external | default dict }}
@@ -41,7 +43,7 @@ former is published.
 {{- end }}
 {{- $service := get $published "8080" | default $published.http }}
 {{- range last . }}
-{{- if and (eq .kind "StatefulSet") $external.enabled $service (not (hasKey $published "9092")) }}
+{{- if and (eq .kind "StatefulSet") $external.enabled $service }}
 {{- $set := include "tailrace.settingsOf" . | fromJson }}
 {{- $needsLogin := or (hasPrefix "SASL" ($external.protocol | default "SASL_SSL")) (eq (get $set "TAILRACE_LISTENER_NAME_EXTERNAL_SSL_CLIENT_AUTH") "required") }}
 {{- $needsCertificate := eq (get $set "TAILRACE_LISTENER_NAME_HTTP_SSL_CLIENT_AUTH" | default (get $set "TAILRACE_SSL_CLIENT_AUTH")) "required" }}

@@ -1,5 +1,5 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
-{{/* Not empty if the release runs "tailrace apply". It continues to when the last object has left the values. */}}
+{{/* Not empty if the release runs "tailrace apply". A release that ran it before still does, to report removed objects. */}}
 {{- define "tailrace.applies" -}}
 {{- $declares := pick .Values "topics" "quotas" "groups" "schemas" "views" | values | compact }}
 {{- $before := lookup "v1" "ConfigMap" .Release.Namespace (print (include "tailrace.name" .) "-setup") }}
@@ -13,7 +13,8 @@
 : "{{ print "${" $variable.name }}:?the Secret {{ .name }} does not exist, or has no key {{ .key }}}"
 {{- end }}{{ end }}
 {{- if (.Values.admin).secret }}
-# The nodes have the administrator only for PLAIN, and HTTP needs SCRAM. Setting a password that works would end its tokens.
+# The nodes' configuration defines the administrator only for PLAIN, but HTTP needs SCRAM credentials.
+# Working credentials are kept, because replacing them would invalidate the administrator's tokens.
 attempts=120
 until bin/tailrace users "$@" -X sasl.mechanism=SCRAM-SHA-512 > /dev/null 2>&1 ||
   printf '%s\n' "$TAILRACE_PASSWORD" | bin/tailrace users set {{ include "tailrace.admin" . }} "$@" -X sasl.mechanism=PLAIN
@@ -42,7 +43,7 @@ echo "! The owner is not recorded yet. After the rollout, repeat this upgrade be
 {{- end }}
 {{- end }}
 
-{{/* The consent of an old revision does not cover the records of today, so a rollback gives none. */}}
+{{/* A rollback ignores deleteTopics and deleteRecords, because the topics may have new records since that revision. */}}
 {{- define "tailrace.revert" -}}
 {{- if (.Values.apply).prune }}
 exec bin/tailrace apply /etc/tailrace-setup/cluster.yaml --prune --wait 3m "$@"
@@ -67,6 +68,10 @@ bin/tailrace apply /etc/tailrace-setup/cluster.yaml --diff --keep-replicas "$@" 
 {{- end }}
 {{- $passwords := list }}
 {{- range $name, $user := $file.users }}
+{{- /* In the values, an empty resource name means that the rule has no such resource. */}}
+{{- range $rule := ($user).allow }}
+{{- range list "topic" "group" "transactionalId" }}{{ if not (get $rule .) }}{{ $_ := unset $rule . }}{{ end }}{{ end }}
+{{- end }}
 {{- if kindIs "invalid" $user }}
 {{- $_ := unset $file.users $name }}
 {{- else if hasKey $user "secret" }}
@@ -85,7 +90,7 @@ metadata:
 data:
   cluster.yaml: |
     {{- toYaml $file | nindent 4 }}
-  # They are in a file, as the names of all topics can exceed the limit of an argument.
+  # The options are in a file, as the names of all topics can exceed the limit of an argument.
   options: |
     {{ ternary "--keep-replicas" "--prune" (not $apply.prune) }}
     {{- if $apply.adopt }}

@@ -40,7 +40,7 @@ done
 {{- end }}
 {{- if $claims }}
 {{- $account := print $name "-volumes" }}
-{{ include "tailrace.jobAccount" (list . $account "persistentvolumeclaims" $claims) }}
+{{ include "tailrace.jobAccount" (list . $account "persistentvolumeclaims" "get, patch" $claims) }}
 ---
 {{- $job := dict "Values" .Values "Release" .Release "Chart" .Chart "arguments" list "account" $account "claims" $claims }}
 {{ include "tailrace.job" (merge (dict "task" "volumes" "hook" "post-upgrade" "script" (include "tailrace.enlarge" $job)) $job) }}
