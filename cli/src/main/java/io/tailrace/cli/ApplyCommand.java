@@ -49,6 +49,8 @@ final class ApplyCommand {
     private final Invocation call;
     private final Table rows = new Table("ACTION", "OBJECT", "DETAILS");
     private int changes;
+    private boolean hasStartedChanges;
+    private boolean hasFinished;
 
     private ApplyCommand(Invocation call) {
         this.call = call;
@@ -66,7 +68,7 @@ final class ApplyCommand {
                 Option.flag("--prune", "remove what the file's owner declared before, and no longer does"),
                 Option.of("--delete-topics", "TOPIC,...", "let --prune delete these topics"),
                 Option.of("--delete-records", "TOPIC,...", "allow settings that delete records of these topics"),
-                Option.flag("--adopt", "own the settings and rules of the file's objects that are in no file"),
+                Option.flag("--adopt", "let --prune also remove undeclared settings and rules of the file's objects"),
                 Option.of("--take-over", "OWNER", "let the file take objects of this owner"),
                 Option.flag("--keep-replicas", "use the number of replicas only for new topics"),
                 Option.flag("--no-view-check", "do not compare the columns of new views with their sources"),
@@ -90,12 +92,14 @@ final class ApplyCommand {
             return retry(file, Server.of(call), waitMs);
         } catch (InvalidFileException invalid) {
             CommandLine.messageOf(invalid).lines().forEach(line -> note(CommandLine.errorLine(line)));
-            return CommandLine.MISUSED;
+            // A retry can find an error after an earlier attempt has changed the cluster.
+            return hasStartedChanges ? CommandLine.FAILED : CommandLine.MISUSED;
         } catch (OwnerRequests.UnsupportedException old) {
             note(CommandLine.errorLine(CommandLine.messageOf(old)));
             return NODES_TOO_OLD;
         } finally {
-            if (call.has("--json")) {
+            // After a failure, an empty list would claim that the cluster equals the file.
+            if (call.has("--json") && (hasFinished || changes > 0)) {
                 CommandOutput.print(call, rows);
             }
         }
@@ -173,6 +177,7 @@ final class ApplyCommand {
             plan.changes().forEach(this::print);
             plan.missingConsent().forEach(this::note);
         } else {
+            hasStartedChanges = true;
             run.apply(plan, this::print);
         }
         plan.drift().forEach(it -> print('!', "drift", it.object(), it.reason()));
@@ -230,6 +235,7 @@ final class ApplyCommand {
     }
 
     private void summarize(String result) {
+        hasFinished = true;
         if (!call.has("--json")) {
             CommandOutput.say(call, result);
         }

@@ -94,7 +94,7 @@ final class SubjectSection implements Section {
         return latest(subject).map(it -> it.getInteger(VERSION)).orElse(0);
     }
 
-    /** Drops the numbers of references to latest versions, because those differ in another cluster. */
+    /** Removes the version from each reference to a latest version, because another cluster has other numbers. */
     private JsonObject floating(JsonObject schema) {
         Fields.references(schema).stream()
                 .filter(it -> it.getInteger(VERSION) == latestVersion(it.getString(SUBJECT)))

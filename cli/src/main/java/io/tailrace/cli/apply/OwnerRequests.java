@@ -35,7 +35,7 @@ public record OwnerRequests(Cluster cluster) {
         }
     }
 
-    /** Returns the ownerships that the user may see. It throws unless these include all of {@code completeOwners}. */
+    /** Returns the ownerships that the user may see. Fails if it may not see an object of {@code completeOwners}. */
     public Map<ObjectName, Ownership> read(List<String> completeOwners) {
         Map<ObjectName, Ownership> owners = new HashMap<>();
         describe(OwnerProtocol.OWNERS, completeOwners).forEach((key, text) -> ObjectName.parse(key)

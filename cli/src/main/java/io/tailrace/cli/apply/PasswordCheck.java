@@ -9,7 +9,7 @@ import java.util.List;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
-/** Tests whether a user already has a password. Setting it again would end the tokens that the user has issued. */
+/** Tests whether a user already has a password. Setting it again would invalidate the tokens that the user has issued. */
 @FunctionalInterface
 public interface PasswordCheck {
 

@@ -107,7 +107,7 @@ public record Reconciliation(
         }
     }
 
-    /** Nodes may still be starting, and the node that was read may have been behind. */
+    /** Returns true if a retry may succeed: nodes may still be starting, or the plan may rest on stale metadata. */
     private static boolean isTemporary(Errors error) {
         return error.exception() instanceof RetriableException
                 || error == Errors.INVALID_REPLICATION_FACTOR

@@ -70,7 +70,8 @@ record RuleSection(Cluster cluster) implements Section {
 
     @Override
     public void check(List<Change> changes, Results results) {
-        // These requests have no dry run. The file's reader has checked the rules, and their claims check the right.
+        // ACL requests have no validate-only mode. RuleSyntax has checked the rules, and the node checks the user's
+        // permission when it validates their ownerships.
     }
 
     @Override

@@ -26,7 +26,7 @@ public interface Section {
     /** Returns the names of all objects that users have created. */
     Collection<String> names();
 
-    /** Returns those of the objects that exist, and possibly others. It throws if it cannot tell. */
+    /** Returns the named objects that exist, and possibly others. Throws an exception if one cannot be read. */
     Map<String, Existing> read(Collection<String> names);
 
     /** Validates all changes of this kind, which are in the order of the plan. It changes nothing. */

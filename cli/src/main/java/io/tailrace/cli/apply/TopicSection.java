@@ -70,7 +70,7 @@ final class TopicSection implements Section {
                 topics.put(topic.name(), topic);
             }
         }
-        // A topic's description does not always show the value that its own setting hides.
+        // DescribeConfigs does not always return the default of a setting that the topic overrides.
         Optional<Map<String, String>> defaults = topics.keySet().stream()
                 .findFirst()
                 .flatMap(any -> owners.map(it -> it.describe(OwnerProtocol.DEFAULTS, List.of(any))));
@@ -110,7 +110,7 @@ final class TopicSection implements Section {
         return changes.stream().filter(change -> change.action() == action).toList();
     }
 
-    /** The controller accepts any number, and waits for more nodes. The topic would then only seem to equal its file. */
+    /** Rejects more replicas than nodes. The controller would accept the setting, but could not add the replicas. */
     private void checkReplicas(List<Change> changes, Results results) {
         for (Change change : changes) {
             int replicas = Integer.parseInt(change.set().getOrDefault(Fields.REPLICAS, "0"));
@@ -145,7 +145,7 @@ final class TopicSection implements Section {
         switch (changes.getFirst().action()) {
             case CREATE -> create(changes, false, results);
             case UPDATE -> {
-                // Partitions come first, because some settings fix their number.
+                // Partitions come first, because some settings forbid adding partitions.
                 addPartitions(changes, false, results);
                 configs.apply(changes.stream().map(TopicSection::ofSettings).toList(), results);
             }

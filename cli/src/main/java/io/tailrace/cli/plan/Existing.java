@@ -6,8 +6,8 @@ import java.util.Map;
 /**
  * An object as the cluster has it.
  *
- * @param fields its own values. One that means the same as the file's is spelled like it
- * @param defaults the values that apply without its own, as far as they are known
+ * @param fields the values that are set on the object. A value that is equivalent to the file's has the file's spelling
+ * @param defaults the known values of the settings that the object would inherit
  */
 public record Existing(Map<String, String> fields, Map<String, String> defaults) {
 

@@ -7,10 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a run does: first the claims, then the stages, then the releases. So the cluster knows the owner of everything that
- * an interrupted run has created, or has not yet removed.
+ * The steps of one run, in their order. The owner is recorded before an object is created, and removed after it is deleted,
+ * so an interrupted run leaves no object without its owner.
  *
- * @param stages each has changes of one kind and action that do not depend on each other
+ * @param claims the ownerships to record before the first change
+ * @param stages the changes, in groups of one kind and action whose members do not depend on each other
+ * @param releases the ownerships to remove or narrow after the last change
  * @param drift the differences that the run leaves
  * @param errors why the file cannot be applied
  * @param missingConsent the errors for changes that can delete records, and that the user has not allowed

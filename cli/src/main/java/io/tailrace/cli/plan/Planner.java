@@ -22,7 +22,7 @@ public final class Planner {
     /**
      * What the user allows.
      *
-     * @param adopts whether settings and rules that nobody has declared count as declared before
+     * @param adopts whether the owner also takes the undeclared settings and rules of the file's objects
      * @param formerOwners the owners whose objects the file may take
      * @param deletableTopics the topics that may be pruned
      * @param shrinkableTopics the topics that may get settings which delete records
@@ -36,7 +36,8 @@ public final class Planner {
             Set<String> shrinkableTopics) {}
 
     private static final String REMOVED = "is no longer in the file; --prune removes it";
-    private static final String UNDECLARED = "is in no file; declare it, or remove it with --adopt --prune";
+    private static final String UNDECLARED =
+            "is not declared in any file; declare it, or remove it with --adopt --prune";
     private static final Existing ABSENT = new Existing(Map.of());
 
     private final ClusterFile file;
@@ -139,7 +140,7 @@ public final class Planner {
             add(new Change(isNew ? Action.CREATE : Action.UPDATE, object, existing.fields(), set, unset), existing);
         }
         Ownership during = new Ownership(file.owner(), owned);
-        // A claim that changes nothing still lets the controller confirm that the plan rests on the current owner.
+        // Even an unchanged ownership is sent, so that the run fails if another one has taken the object meanwhile.
         if (differs || !during.equals(recorded)) {
             claims.add(new Transfer(object, recorded, during));
         }
@@ -166,7 +167,7 @@ public final class Planner {
 
     private void remove(ObjectName object, @Nullable Ownership recorded, Ownership owned) {
         Existing existing = cluster.getOrDefault(object, ABSENT);
-        // Groups and quotas are only their settings, of which some may not be the owner's.
+        // Pruning a group or a quota removes only the settings that this owner has declared.
         boolean isOnlySettings = object.kind() == Kind.GROUP || object.kind() == Kind.QUOTA;
         Set<String> unset = new TreeSet<>(isOnlySettings ? owned.settings() : Set.of());
         unset.retainAll(existing.fields().keySet());
@@ -174,6 +175,9 @@ public final class Planner {
         if (!choices.prunes) {
             if (exists) {
                 drift.add(new Drift(object, REMOVED));
+            } else {
+                // Somebody has deleted the object. A later one of the same name must not belong to this owner.
+                releases.add(new Transfer(object, owned, null));
             }
             if (recorded == null) {
                 claims.add(new Transfer(object, null, owned));

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Whom a quota limits. A part is empty if the quota does not name it, and {@code *} for the default. */
+/** The entity of a client quota. A part is empty if the quota does not name it, and {@code *} for the default. */
 public record QuotaHolder(String user, String client, String ip) {
 
     public static QuotaHolder parse(String name) {
@@ -26,7 +26,7 @@ public record QuotaHolder(String user, String client, String ip) {
         return parts;
     }
 
-    /** Returns the one spelling of a limit. */
+    /** Returns the canonical text of a limit. */
     public static String limit(double value) {
         return Double.isFinite(value)
                 ? BigDecimal.valueOf(value).stripTrailingZeros().toPlainString()

@@ -50,7 +50,7 @@ final class Stages {
             return -1;
         }
         if (object.kind() == ObjectName.Kind.RULE) {
-            // A rule that allows must never exist without the denials that limit it.
+            // An ALLOW rule must never exist without the DENY rules that limit it.
             return AccessRule.parse(object.name()).permission() == AclPermissionType.DENY ? 0 : 1;
         }
         Integer known = depths.putIfAbsent(object, 0); // also ends a cycle

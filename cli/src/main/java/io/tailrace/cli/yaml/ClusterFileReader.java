@@ -64,6 +64,9 @@ public final class ClusterFileReader {
     private static final int MAX_VERSION = 999_999_999;
     private static final Pattern PLAIN_NAME = Pattern.compile("[A-Za-z0-9._-]{1,249}");
 
+    /** Principal types are capitalized. With any other, as in {@code system:serviceaccount:shop}, a rule would match nobody. */
+    private static final Pattern PRINCIPAL = Pattern.compile("[A-Z]\\w*:.+");
+
     private final Path folder;
     private final Map<String, String> environment;
     private final Map<ObjectName, Declared> objects = new TreeMap<>();
@@ -216,6 +219,13 @@ public final class ClusterFileReader {
                 || (principal.endsWith("*") && !principal.endsWith(":*"))) {
             throw entry.error("'" + entry.key() + "' is neither one user nor \"*\" for all");
         }
+        if (!PRINCIPAL.matcher(principal).matches()) {
+            throw entry.error("a colon ends the type of a principal, as in User:alice; if '" + entry.key()
+                    + "' is the whole name of a user, write 'User:' before it");
+        }
+        if (entry.entries().isEmpty()) {
+            throw entry.error("the user " + entry.key() + " needs a password, allow or deny");
+        }
         YamlValue password = entry.get("password");
         if (password.isPresent()) {
             String name = AccessRule.userOf(principal)
@@ -256,7 +266,7 @@ public final class ClusterFileReader {
         YamlValue source = value.get(form);
         String text = form.equals("file") ? content(source) : environment.get(source.text());
         if (text == null) {
-            // A template may have replaced the variable's name with its value.
+            // A template may have put the password here, so print only what looks like a variable's name.
             throw source.error("the variable " + (source.text().matches("[A-Z][A-Z0-9_]*") ? source.text() : "in env")
                     + " is not set");
         }

@@ -39,6 +39,11 @@ final class RuleSyntax {
     private static final Pattern TOPICS = Pattern.compile("[A-Za-z0-9._-]*\\*?");
     private static final Pattern OTHERS = Pattern.compile("[^*]*\\*?");
 
+    /** The authorizer compares a rule's host with the text of {@code InetAddress.getHostAddress()}. */
+    private static final Pattern HOST = Pattern.compile("\\*|(N\\.){3}N|(H:){7}H(%.+)?"
+            .replace("N", "(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)")
+            .replace("H", "(0|[1-9a-f][0-9a-f]{0,3})"));
+
     private RuleSyntax() {}
 
     static List<AccessRule> read(String principal, AclPermissionType permission, YamlValue entry) {
@@ -92,6 +97,9 @@ final class RuleSyntax {
             } catch (IllegalArgumentException invalid) {
                 throw value.error(host + " is not an address range such as 10.1.0.0/16");
             }
+        } else if (!HOST.matcher(host).matches()) {
+            throw value.error("the host '" + host + "' would match no client; write an IPv4 address, or a range"
+                    + " such as 10.1.0.0/16 or 2001:db8::1/128");
         }
         return host;
     }

@@ -33,7 +33,7 @@ import org.yaml.snakeyaml.reader.StreamReader;
  */
 record YamlValue(String source, int line, String key, @Nullable Node node) {
 
-    /** The limit for the merges into one mapping. It ends cycles of aliases, and their exponential growth. */
+    /** The limit for the merges into one mapping. It stops aliases that form a cycle or grow exponentially. */
     private static final int MAX_MERGES = 50;
 
     private static final Set<Tag> TAGS =
@@ -185,6 +185,11 @@ record YamlValue(String source, int line, String key, @Nullable Node node) {
     void allow(List<String> keys) {
         for (YamlValue entry : entries()) {
             if (!keys.contains(entry.key)) {
+                // In "{ password:text }" the value is part of the key, so the key must not be printed.
+                String name = entry.key.split("[:= ]", 2)[0];
+                if (!name.equals(entry.key) && keys.contains(name)) {
+                    throw entry.error(name + " needs a colon and a space before its value");
+                }
                 throw entry.error("unknown key '" + entry.key + "' in " + key
                         + DidYouMean.closest(entry.key, keys)
                                 .map(meant -> "; did you mean " + meant + "?")

@@ -64,6 +64,20 @@ final class PlannerTest {
     }
 
     @Test
+    void anOwnerGivesUpWhatIsNeitherInTheFileNorInTheCluster() throws IOException {
+        ObjectName deleted = ObjectName.Kind.USER.named("deleted");
+        ObjectName kept = ObjectName.Kind.USER.named("kept");
+        Ownership own = new Ownership("o", Set.of());
+        Plan plan = Planner.plan(
+                file("topics: {}"),
+                Map.of(kept, new Existing(Map.of())),
+                Map.of(deleted, own, kept, own),
+                new Planner.Choices(false, false, false, Set.of(), Set.of(), Set.of()));
+        assertThat(plan.changes()).isEmpty();
+        assertThat(plan.releases()).containsExactly(new Plan.Transfer(deleted, own, null));
+    }
+
+    @Test
     void createsWhatOthersNeedFirstAndRemovesItLast() throws IOException {
         String all =
                 """

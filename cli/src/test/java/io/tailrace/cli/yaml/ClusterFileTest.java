@@ -102,6 +102,14 @@ final class ClusterFileTest {
     }
 
     @Test
+    void aHostIsAnAddressAsTheAuthorizerWritesIt() throws IOException {
+        for (String host : new String[] {"*", "192.0.2.255", "2001:db8:0:0:0:0:0:1", "2001:db8::1/128"}) {
+            assertThat(read(SAMPLE.replace("10.0.0.0/8", "'" + host + "'")).objects())
+                    .containsKey(Kind.RULE.named("Group:staff DENY GROUP LITERAL a* " + host + " ALL"));
+        }
+    }
+
+    @Test
     void readsWhatItWrites() throws IOException {
         var objects = objects(read(SAMPLE));
         Map<String, Object> tree = ClusterFileWriter.tree("shop", objects);
@@ -125,6 +133,12 @@ final class ClusterFileTest {
             { env: SECRET } | *hunter2 | 12 | needs quotes
             { env: SECRET } | !hunter2 | 12 | needs quotes
             SECRET | hunter2 | 12 | is not set
+            password: { env: SECRET } | password=hunter2: | 12 | a colon and a space
+            Group:staff | system:serviceaccount:shop | 14 | write 'User:' before it
+            deny: | '#' | 14 | needs a password, allow or deny
+            10.0.0.0/8 | db.example.org | 15 | would match no client
+            10.0.0.0/8 | 10.0.0.* | 15 | would match no client
+            10.0.0.0/8 | "::1" | 15 | would match no client
             orders-* | a b | 13 | must be one name
             mailers | “mailers” | 19 | U+201C
             mailers | cafe\u0301 | 19 | separate character

@@ -14,7 +14,7 @@ public final class Owners {
 
     private static final String PREFIX = "owners-";
 
-    /** A change copies the settings of its resource, so the objects are spread. The number is part of the storage format. */
+    /** A change copies all settings of one resource, so the objects are spread over many. The number is part of the storage format. */
     private static final int RESOURCES = 256;
 
     private Owners() {}

@@ -17,7 +17,8 @@ public final class OwnerProtocol {
 
     /**
      * Maps {@link ObjectName#key} to {@link Ownership#text}, for the objects that the client may see. The keys of a
-     * DescribeConfigs request name the owners of which it must see all. In a change, each value has the expected text,
+     * DescribeConfigs request name owners, and it fails if the client may not see one of their objects.
+     * In a change, each value has the expected text,
      * {@link #ARROW} and the new text; an empty text stands for no owner.
      */
     public static final String OWNERS = "owners";

@@ -44,6 +44,12 @@ final class ScriptVariablesTest {
     }
 
     @Test
+    void applyGetsTheCompilerThatHashesPasswordsQuickly() throws Exception {
+        assertThat(run(Map.of(), "apply")).contains("-XX:TieredStopAtLevel=4");
+        assertThat(run(Map.of(), "topics")).doesNotContain("-XX:TieredStopAtLevel=4");
+    }
+
+    @Test
     void jvmOptionsApplyToKafkasScriptsOnly() throws Exception {
         Map<String, String> variables = Map.of(
                 "KAFKA_JVM_PERFORMANCE_OPTS", "-server -XX:+UseG1GC",

@@ -206,6 +206,7 @@ final class ApplyIT {
                 List.of("", "owner: careful", "owner: careful\ntopics:", "owner: careful\ntopics:\n  kept:")) {
             apply(2, cut, "--prune --delete-topics gone --delete-records kept,short");
         }
+        assertThat(apply(2, "", "--diff --json")).doesNotContain("[]");
         assertThat(run(0, "export --owner careful")).isEqualTo(before);
 
         run(0, "topics delete gone");

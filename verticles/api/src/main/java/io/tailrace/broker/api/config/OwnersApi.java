@@ -207,8 +207,8 @@ public record OwnersApi<Q extends ApiMessage>(
     }
 
     /**
-     * An ownership makes the owner's next run prune the object, so it needs the right to do that. Only the deletion of a topic
-     * is exempt, because that run must name the topic.
+     * The owner's next run may prune the object, so the sender needs the permission to remove it. A topic needs no DELETE
+     * permission, because a run deletes only the topics that its user names.
      */
     private static boolean mayOwn(Permissions sender, ObjectName object) {
         return switch (object.kind()) {
