@@ -6,6 +6,7 @@ import io.tailrace.cli.parser.Invocation;
 import io.tailrace.cli.parser.MisuseException;
 import io.tailrace.cli.parser.Option;
 import io.tailrace.cli.text.Json;
+import io.tailrace.cli.text.Moment;
 import io.tailrace.cli.text.Table;
 import io.tailrace.cli.wire.Cluster;
 import io.tailrace.cli.wire.CommandException;
@@ -43,6 +44,9 @@ final class ViewEdits {
             Option.of("--claim", "NAME", "an OIDC token may read the tenants that this claim names");
     private static final Option GROUP = Option.of("--group", "NAME", "such a token must also be in this group");
 
+    private static final Option DEFAULT_TENANT = Option.flag(
+            "--accept-default-tenant", "confirm that the source does not replace a NULL tenant with its default");
+
     /** The options that also apply to an existing view, with their topic configs. */
     private static final Map<String, String> ALTERABLE =
             Map.of("index", ViewDefinition.INDEXES, "claim", ViewDefinition.CLAIM, "group", ViewDefinition.GROUP);
@@ -66,8 +70,10 @@ final class ViewEdits {
                         Option.of("-r --replicas", "N", "default: the broker's setting"),
                         Option.flag("--dry-run", "show the rows and check everything, but create nothing"),
                         Option.flag("--wait", "return when the view is current; fail if it halts"),
+                        Option.of("--timeout", "DURATION", "how long --wait may take; default: 1h"),
                         Option.flag("--no-check", "take no sample, for a source or a column that comes later"),
-                        Option.flag("--accept-incomplete", "accept a source that has lost its first records")),
+                        Option.flag("--accept-incomplete", "accept a source that has lost its first records"),
+                        DEFAULT_TENANT),
                 new CommandSpec(
                         "views alter",
                         "VIEW",
@@ -76,6 +82,7 @@ final class ViewEdits {
                         INDEX,
                         CLAIM,
                         GROUP,
+                        DEFAULT_TENANT,
                         Option.flag("--no-index", "remove all indexes"),
                         Option.flag("--no-claim", "grant nothing to OIDC tokens"),
                         Option.flag("--no-group", "grant by the claim alone")),
@@ -89,6 +96,11 @@ final class ViewEdits {
 
     private static int create(Invocation call) {
         String name = call.word(0);
+        if (call.has("--timeout") && !call.has("--wait")) {
+            throw new MisuseException("--timeout needs --wait");
+        }
+        long timeoutMs = Moment.ageMs(call.value("--timeout").orElse("1h"))
+                .orElseThrow(() -> new MisuseException("--timeout needs a duration such as 5m"));
         try (Cluster cluster = Server.cluster(call)) {
             Map<String, String> configs = definition(call, cluster);
             Optional<PreviewCheck> check =
@@ -109,7 +121,7 @@ final class ViewEdits {
             }
             if (isCreated && call.has("--wait")) {
                 call.out().flush();
-                awaitCurrent(call, cluster);
+                awaitCurrent(call, cluster, timeoutMs);
             }
             return 0;
         }
@@ -155,6 +167,9 @@ final class ViewEdits {
                 configs.put(key, String.join(",", values));
             }
         });
+        if (call.has("--accept-default-tenant")) {
+            configs.put(ViewDefinition.ACCEPT_DEFAULT_TENANT, "true");
+        }
         return configs;
     }
 
@@ -201,7 +216,8 @@ final class ViewEdits {
                 .forEach(result -> check(result.name(), result.errorCode(), result.errorMessage()));
     }
 
-    private static void awaitCurrent(Invocation call, Cluster cluster) {
+    private static void awaitCurrent(Invocation call, Cluster cluster, long timeoutMs) {
+        long startNs = System.nanoTime();
         ViewStatus status;
         try (ProgressLine progress = new ProgressLine(call.err())) {
             do {
@@ -211,6 +227,12 @@ final class ViewEdits {
                 status = view.status();
                 if (status.state() == ViewStatus.State.HALTED) {
                     throw new CommandException(status.name() + " has halted: " + Views.explanation(status));
+                }
+                if (status.state() != ViewStatus.State.CURRENT
+                        && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs) >= timeoutMs) {
+                    throw new CommandException("timed out: " + status.name() + " is still " + Views.state(view)
+                            + (status.cause().isEmpty() ? "" : ", because " + status.cause())
+                            + ". The view continues; see: tailrace views describe " + status.name());
                 }
             } while (status.state() != ViewStatus.State.CURRENT);
         }
@@ -275,7 +297,7 @@ final class ViewEdits {
 
     private static int delete(Invocation call) {
         try (Cluster cluster = Server.cluster(call)) {
-            // A source often has a similar name, and must not go by mistake.
+            // A source often has a similar name, and must not be deleted by mistake.
             call.words().forEach(name -> Views.known(cluster, name));
         }
         return TopicEdits.delete(call);

@@ -228,6 +228,13 @@ public final class TopicConfigs {
                         null,
                         "Whether a view is built although its source has lost its first records.")
                 .defineInternal(
+                        ViewDefinition.ACCEPT_DEFAULT_TENANT,
+                        BOOLEAN,
+                        false,
+                        null,
+                        "Whether a view accepts a tenant that equals the default of a nullable column."
+                                + " Set it only if the source's converter does not replace NULL with the default.")
+                .defineInternal(
                         ViewDefinition.SKIP,
                         LIST,
                         List.of(),

@@ -7,6 +7,7 @@ import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.TopicDefaults;
 import io.tailrace.protocol.view.ViewDefinition;
 import java.util.List;
 import java.util.Map;
@@ -16,35 +17,12 @@ import org.apache.kafka.common.config.TopicConfig;
 /** Validates the configs of a view, whichever request, mirror or restore sets them. */
 final class ViewChecks {
 
-    private static final String TEN_MINUTES_MS = "600000";
-    private static final String ONE_DAY_MS = "86400000";
-
-    /** Holds a full batch, the largest row and its copy for a new key. */
-    private static final int MIN_BATCH_BYTES = 4 << 20;
-
-    /** They do not follow the node's defaults, so that a deleted row leaves the log in a known time. */
-    private static final Map<String, String> DEFAULTS = Map.of(
-            TopicConfig.CLEANUP_POLICY_CONFIG,
-            TopicConfig.CLEANUP_POLICY_COMPACT,
-            TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG,
-            ONE_DAY_MS,
-            TopicConfig.SEGMENT_MS_CONFIG,
-            ONE_DAY_MS,
-            TopicConfig.DELETE_RETENTION_MS_CONFIG,
-            ONE_DAY_MS,
-            TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
-            Integer.toString(MIN_BATCH_BYTES));
-
     private ViewChecks() {}
 
     /** Adds the configs that a view has unless it names other values. */
     static void addDefaults(Map<String, String> topicConfigs) {
         if (ViewDefinition.isView(topicConfigs)) {
-            // Stores and gateways that lag a little should not meet compacted records.
-            topicConfigs.putIfAbsent(
-                    TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
-                    topicConfigs.containsKey(TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG) ? "0" : TEN_MINUTES_MS);
-            DEFAULTS.forEach(topicConfigs::putIfAbsent);
+            TopicDefaults.ofView(topicConfigs).forEach(topicConfigs::putIfAbsent);
         }
     }
 
@@ -105,8 +83,8 @@ final class ViewChecks {
         }
         for (String key : List.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, TopicConfig.SEGMENT_BYTES_CONFIG)) {
             String bytes = configs.get(key);
-            if (bytes != null && Long.parseLong(bytes.trim()) < MIN_BATCH_BYTES) {
-                return Optional.of("A view needs a " + key + " of at least " + MIN_BATCH_BYTES + ".");
+            if (bytes != null && Long.parseLong(bytes.trim()) < TopicDefaults.VIEW_BATCH_BYTES) {
+                return Optional.of("A view needs a " + key + " of at least " + TopicDefaults.VIEW_BATCH_BYTES + ".");
             }
         }
         if (configs.containsKey(NumberFormat.OF_KEYS.name()) || configs.containsKey(NumberFormat.OF_VALUES.name())) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.metadata;
 
+import io.tailrace.protocol.TopicDefaults;
 import io.tailrace.protocol.view.ViewDefinition;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -8,9 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
-import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.utils.Utils;
 
 /** The topic config that makes each record a schedule, which appears in another topic when it is due. */
@@ -23,10 +22,8 @@ public final class ScheduleTopics {
 
     private static final TopicKey<String> TARGET = new TopicKey<>(KEY, "", Function.identity());
 
-    /** Retention would delete waiting records, and a delay must not count from a producer's timestamp. */
-    private static final List<Map.Entry<String, String>> REQUIRED = List.of(
-            Map.entry(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT),
-            Map.entry(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, TimestampType.LOG_APPEND_TIME.name));
+    private static final List<Map.Entry<String, String>> REQUIRED =
+            List.copyOf(TopicDefaults.ofSchedules().entrySet());
 
     private ScheduleTopics() {}
 

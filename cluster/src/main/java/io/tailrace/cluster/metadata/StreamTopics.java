@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.metadata;
 
+import io.tailrace.protocol.TopicDefaults;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apache.kafka.common.config.TopicConfig;
 
 /**
  * The topic config that makes each key a durable stream. One machine at the leader of each partition then orders all its
@@ -20,15 +20,10 @@ public final class StreamTopics {
      * Nodes report level 1 of this feature if they serve such topics, and reject other writers. The topic config of the
      * same name selects the rules of a level.
      */
-    public static final String FEATURE = "durable.streams.version";
+    public static final String FEATURE = TopicDefaults.STREAMS_VERSION_CONFIG;
 
     /** From this level on, offsets identify their stream, and the cleaner removes the records of deleted streams. */
     public static final short VERSION_2 = 2;
-
-    /** Holds the largest append, 16 MiB, with the fields of its records. */
-    private static final int MAX_BATCH_BYTES = 20 << 20;
-
-    private static final String ONE_DAY_MS = "86400000";
 
     private StreamTopics() {}
 
@@ -47,19 +42,7 @@ public final class StreamTopics {
     /** Returns the configs of a new topic of streams. Unless they say otherwise, it keeps each stream whole until it ends. */
     public static Map<String, String> withDefaults(Map<String, String> requested) {
         Map<String, String> configs = new TreeMap<>(requested);
-        configs.putIfAbsent(FEATURE, Short.toString(VERSION_2));
-        configs.putIfAbsent(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, Integer.toString(MAX_BATCH_BYTES));
-        configs.putIfAbsent(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE);
-        if (configs.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "").contains(TopicConfig.CLEANUP_POLICY_COMPACT)) {
-            return configs;
-        }
-        configs.putIfAbsent(TopicConfig.RETENTION_MS_CONFIG, "-1");
-        configs.putIfAbsent(TopicConfig.RETENTION_BYTES_CONFIG, "-1");
-        // The cleaner visits only closed segments, and by default only when half of the log is new.
-        configs.putIfAbsent(TopicConfig.SEGMENT_MS_CONFIG, ONE_DAY_MS);
-        if (!configs.containsKey(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG)) {
-            configs.putIfAbsent(TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG, ONE_DAY_MS);
-        }
+        TopicDefaults.ofStreams(requested).forEach(configs::putIfAbsent);
         return configs;
     }
 }

@@ -63,7 +63,7 @@ public final class ScheduleStore implements StoreUse {
     }
 
     @Override
-    public void apply(TopicImage topic, List<Record> records, StoreBatch batch) {
+    public int apply(TopicImage topic, List<Record> records, StoreBatch batch) {
         long count = count(batch.get(COUNT));
         NavigableSet<byte[]> added = new TreeSet<>(Arrays::compareUnsigned);
         for (Record record : records) {
@@ -92,6 +92,7 @@ public final class ScheduleStore implements StoreUse {
         byte[] firstAdded = added.isEmpty() ? END : added.first();
         batch.put(HEAD, count == added.size() ? firstAdded : firstRemaining(batch, firstAdded));
         batch.put(COUNT, ByteBuffer.allocate(Long.BYTES).putLong(count).array());
+        return records.size();
     }
 
     private static void set(StoreBatch batch, byte[] key, byte @Nullable [] value) {

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 /** Changes that a store applies together or not at all. It keeps the arrays that it is given. Not thread-safe. */
 public final class StoreBatch {
 
-    /** Is recognised by its identity. */
+    private static final int FULL_BYTES = 4 << 20;
+
+    /** Marks a deletion. It is compared by identity, because values can be empty. */
     private static final byte[] DELETED = new byte[0];
 
     private final StoreReader before;
@@ -49,6 +51,11 @@ public final class StoreBatch {
     /** Returns the bytes of all keys and values, including replaced ones. */
     public long sizeBytes() {
         return sizeBytes;
+    }
+
+    /** Returns true if the batch should be written before it gets more changes. */
+    public boolean isFull() {
+        return sizeBytes >= FULL_BYTES;
     }
 
     /** Passes on the last change of each key, in the order of the keys. */

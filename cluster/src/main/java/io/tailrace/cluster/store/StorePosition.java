@@ -14,6 +14,7 @@ public record StorePosition(int format, long offset, int leaderEpoch) {
     public static final StorePosition EMPTY = new StorePosition(0, 0, -1);
 
     private static final byte[] KEY = {0, 'p'};
+    private static final byte[] CONSISTENT_FROM = {0, 'c'};
     private static final int BYTES = 16;
 
     public static StorePosition in(StoreReader store) {
@@ -36,5 +37,21 @@ public record StorePosition(int format, long offset, int leaderEpoch) {
                         .putLong(offset)
                         .putInt(leaderEpoch)
                         .array());
+    }
+
+    /**
+     * Returns the first offset at which the store is consistent, or {@link Long#MAX_VALUE} while that is unknown.
+     *
+     * <p>Compaction removes a record if a later one has its key. A store that has missed the first record has a wrong value for that
+     * key until it has applied the second.
+     */
+    public static long consistentFrom(StoreReader store) {
+        byte[] stored = store.get(CONSISTENT_FROM);
+        return stored == null ? 0 : ByteBuffer.wrap(stored).getLong();
+    }
+
+    public static void putConsistentFrom(long offset, StoreBatch batch) {
+        batch.put(
+                CONSISTENT_FROM, ByteBuffer.allocate(Long.BYTES).putLong(offset).array());
     }
 }

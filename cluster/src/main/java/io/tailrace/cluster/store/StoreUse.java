@@ -9,7 +9,7 @@ import org.apache.kafka.common.record.internal.Record;
  * A feature that keeps a store beside each replica of its topics. Keys that begin with a zero byte are reserved.
  *
  * <p>Workers call it for several partitions at once, and may repeat a call whose batch was not written. So all its state
- * belongs into the store.
+ * belongs in the store.
  */
 public interface StoreUse {
 
@@ -22,8 +22,12 @@ public interface StoreUse {
     /** At most one use may cover a topic. */
     boolean covers(TopicImage topic);
 
-    /** Applies the next committed records, in order. Compaction may have removed some between them. */
-    void apply(TopicImage topic, List<Record> records, StoreBatch batch);
+    /**
+     * Applies the next committed records, in order. Compaction may have removed some between them.
+     *
+     * @return the number of applied records, which is less than all only if the batch {@linkplain StoreBatch#isFull is full}
+     */
+    int apply(TopicImage topic, List<Record> records, StoreBatch batch);
 
     /**
      * Does one bounded step of other work. It is called about once a second, and sooner while it returns true.

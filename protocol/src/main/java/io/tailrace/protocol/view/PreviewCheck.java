@@ -52,6 +52,12 @@ public record PreviewCheck(ViewDefinition definition, ViewPreview preview) {
         if (preview.columns().isEmpty()) {
             warnings.add("the sample of " + definition.source() + " has no row, so the columns were not checked");
         }
+        if (preview.hasDefaultTenant() && !definition.acceptsDefaultTenant()) {
+            warnings.add("the column " + definition.by().orElseThrow()
+                    + " is nullable and has a default, which Kafka Connect may write in place of NULL."
+                    + " The view halts at a row with that value, unless it has " + ViewDefinition.ACCEPT_DEFAULT_TENANT
+                    + "=true");
+        }
         preview.errors().forEach(it -> warnings.add("a record cannot be read: " + it));
         return warnings;
     }

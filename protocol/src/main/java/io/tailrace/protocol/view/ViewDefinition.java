@@ -15,6 +15,7 @@ import java.util.Set;
  * @param claim the claim of an OIDC token that names the tenants that it may read
  * @param group the group that such a token must have as well
  * @param acceptsIncomplete whether the view may begin although its source has lost its first records
+ * @param acceptsDefaultTenant whether the source is known not to write the default of the tenant's column in place of NULL
  * @param skips for partitions of the source, the offset at which the operator has ordered a halted view to continue
  */
 public record ViewDefinition(
@@ -25,6 +26,7 @@ public record ViewDefinition(
         Optional<String> claim,
         Optional<String> group,
         boolean acceptsIncomplete,
+        boolean acceptsDefaultTenant,
         Map<Integer, Long> skips) {
 
     public static final String PREFIX = "view.";
@@ -35,6 +37,7 @@ public record ViewDefinition(
     public static final String CLAIM = "view.claim";
     public static final String GROUP = "view.group";
     public static final String ACCEPT_INCOMPLETE = "view.accept.incomplete";
+    public static final String ACCEPT_DEFAULT_TENANT = "view.accept.default.tenant";
     public static final String SKIP = "view.skip";
 
     private static final int MAX_COLUMNS = 256;
@@ -46,7 +49,7 @@ public record ViewDefinition(
     }
 
     /**
-     * Returns empty for a topic that is no view.
+     * Returns empty for a topic that is not a view.
      *
      * @throws IllegalArgumentException with a message for the user; never for configs that the controller has accepted
      */
@@ -62,6 +65,7 @@ public record ViewDefinition(
                 text(topicConfigs, CLAIM),
                 text(topicConfigs, GROUP),
                 Boolean.parseBoolean(text(topicConfigs, ACCEPT_INCOMPLETE).orElse("")),
+                Boolean.parseBoolean(text(topicConfigs, ACCEPT_DEFAULT_TENANT).orElse("")),
                 parseSkips(list(topicConfigs, SKIP)));
         view.check();
         return Optional.of(view);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The keys of a view's records: {@code TENANT/ID}, or {@code ID} in a view without tenants. */
 public final class ViewKeys {
 
-    /** Begins the keys of the view's own records, which are no rows. No escaped text begins like this. */
+    /** The key prefix of the records that hold a view's own state. Rows cannot have it, because their keys are escaped. */
     public static final String RESERVED = "\0tailrace.view.";
 
     private static final ByteBuffer RESERVED_BYTES = ByteBuffer.wrap(RESERVED.getBytes(UTF_8));

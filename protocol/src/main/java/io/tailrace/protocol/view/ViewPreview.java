@@ -13,6 +13,7 @@ import java.util.Map;
  * @param records the size of the sample
  * @param errors the place and the defect of a few records that cannot be read
  * @param isStartGone whether the view needs {@link ViewDefinition#ACCEPT_INCOMPLETE}
+ * @param hasDefaultTenant whether the schema says that the tenant's column is nullable and has a default
  */
 public record ViewPreview(
         Map<String, String> rows,
@@ -20,4 +21,5 @@ public record ViewPreview(
         String format,
         int records,
         List<String> errors,
-        boolean isStartGone) {}
+        boolean isStartGone,
+        boolean hasDefaultTenant) {}

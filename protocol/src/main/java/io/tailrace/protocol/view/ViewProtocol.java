@@ -124,7 +124,8 @@ public final class ViewProtocol {
         List<Map.Entry<String, String>> rows = new ArrayList<>(List.of(
                 row("format", preview.format()),
                 row("records", preview.records()),
-                row("start.gone", preview.isStartGone())));
+                row("start.gone", preview.isStartGone()),
+                row("default.tenant", preview.hasDefaultTenant())));
         preview.columns().forEach(it -> rows.add(row("column", it)));
         preview.errors().forEach(it -> rows.add(row("error", it)));
         preview.rows().forEach((key, value) -> rows.addAll(List.of(row("key", key), row("value", value))));
@@ -150,7 +151,8 @@ public final class ViewProtocol {
                 latest.getOrDefault("format", ""),
                 (int) number(latest, "records"),
                 errors,
-                Boolean.parseBoolean(latest.get("start.gone")));
+                Boolean.parseBoolean(latest.get("start.gone")),
+                Boolean.parseBoolean(latest.get("default.tenant")));
     }
 
     private static Map.Entry<String, String> row(String name, Object value) {

@@ -349,11 +349,9 @@ final class ViewAccessIT {
         }
         MemoryRecords batch =
                 MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(key.getBytes(UTF_8), new byte[1]));
-        assertThat(SharedRecords.of(
-                                0, batch, List.of(new ShareFetchResponseData.AcquiredRecords().setDeliveryCount((short)
-                                                1)))
-                        .gaps())
-                .containsExactly(0L);
+        var acquired = List.of(new ShareFetchResponseData.AcquiredRecords().setDeliveryCount((short) 1));
+        assertThat(SharedRecords.of(0, batch, acquired, null, true).gaps()).containsExactly(0L);
+        assertThat(SharedRecords.of(0, batch, acquired, null, false).gaps()).isEmpty();
     }
 
     @Test
@@ -457,9 +455,11 @@ final class ViewAccessIT {
     }
 
     @Test
-    void aClusterThatIsOpenWithoutRulesDoesNotOpenAViewWithAClaim() {
+    void aClusterThatIsOpenWithoutRulesDoesNotOpenAViewWithAClaimOrAClosedSource() {
         node.topic("without-rules", 1);
         createView("only-claim", "without-rules");
+        node.topic("of-open", 1, "view.source", "without-rules", "view.columns", "id");
+        node.topic("of-closed", 1, "view.source", "closed", "view.columns", "id");
         ClusterImage image = NodeParts.image(node);
         MetadataView metadata = new MetadataView() {
             @Override
@@ -470,12 +470,12 @@ final class ViewAccessIT {
             @Override
             public void onChange(Consumer<ClusterImage> listener) {}
         };
-        AclAuthorizer open = new AclAuthorizer(metadata, Set.of(), true, "");
+        AclAuthorizer open = new AclAuthorizer(metadata, Set.of(), true, "closed");
 
-        assertThat(List.of("without-rules", "only-claim"))
+        assertThat(List.of("without-rules", "only-claim", "of-open", "of-closed"))
                 .filteredOn(topic -> open.allows(
                         KafkaPrincipal.ANONYMOUS, "127.0.0.1", AclOperation.READ, ResourceType.TOPIC, topic))
-                .containsExactly("without-rules");
+                .containsExactly("without-rules", "of-open");
     }
 
     @Test

@@ -107,6 +107,20 @@ final class ViewCommandsIT {
         ok("topics trim odd --before 1");
         assertThat(fails(1, create)).contains("has lost its first records", "--accept-incomplete");
         assertThat(ok(create + " --accept-incomplete")).contains("éé...");
+        String withDefault =
+                """
+                {"schema":{"type":"struct","fields":[{"field":"t","optional":true,"default":1}]},"payload":{"id":2,"t":2}}""";
+        node.produce(1, i -> new ProducerRecord<>("odd", "2", withDefault));
+        String byTenant = create + " --accept-incomplete --by t";
+        assertThat(run(byTenant).complaints()).contains("t is nullable and has a default");
+        assertThat(run(byTenant + " --accept-default-tenant").complaints()).doesNotContain("default");
+    }
+
+    @Test
+    void waitingEndsAtItsTimeoutAndKeepsTheView() {
+        assertThat(fails(1, "views create early --from later --columns id --no-check --wait --timeout 0s"))
+                .contains("timed out", "tailrace views describe early");
+        ok("views delete early");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import io.tailrace.support.TestOptions;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,9 +20,13 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with the chart's default memory serves a window to each tenant of a view. The full size is 5,000 tenants with 2,000 rows each. */
+/**
+ * A node with the chart's default memory serves a window to each tenant of a view. The full size is 5,000 tenants with 2,000 rows each.
+ * As root on Linux, that size runs in a cgroup, which also limits the page cache.
+ */
 @Tag("cluster")
 @Timeout(3600)
 final class LargeViewIT {
@@ -43,12 +48,16 @@ final class LargeViewIT {
             jvm.add("-XX:TieredStopAtLevel=1");
         }
         List<Socket> sockets = new ArrayList<>();
-        try (NodeProcess node = NodeProcess.start(dir, jvm, "http.port", "" + port);
+        try (Cgroup group = TestOptions.isFull() && OS.LINUX.isCurrentOs() && Cgroup.isAvailable("memory")
+                        ? Cgroup.create("memory")
+                        : null;
+                NodeProcess node = NodeProcess.start(limitedBy(group), dir, jvm, "http.port", "" + port);
                 KafkaProducer<String, String> producer = StockClients.at(node.address())
                         .stringProducer("batch.size", "200000", "compression.type", "lz4")) {
             StockClients clients = StockClients.at(node.address());
             clients.topic("source", 1);
             write(producer, 0, ROWS_EACH, "open");
+            report("written", node, port);
             clients.topic(
                     "tickets",
                     1,
@@ -80,6 +89,20 @@ final class LargeViewIT {
         } finally {
             sockets.forEach(Socket::close);
         }
+    }
+
+    /** Returns a command that runs its arguments with the chart's memory limit; empty without a group. */
+    private static List<String> limitedBy(Cgroup group) throws Exception {
+        if (group == null) {
+            return List.of();
+        }
+        Files.writeString(group.file("memory.max", "memory.limit_in_bytes"), Long.toString(CHART_BYTES));
+        System.out.println("the node runs in " + group.folder());
+        return List.of(
+                "sh",
+                "-c",
+                "echo $$ > \"$0\" && exec \"$@\"",
+                group.file("cgroup.procs").toString());
     }
 
     private static ShownTable open(Socket socket, int tenant) {
@@ -116,8 +139,9 @@ final class LargeViewIT {
 
     private static void report(String stage, NodeProcess node, int port) throws Exception {
         System.out.printf(
-                "%s: %d MiB resident, %s of CPU, %s%n",
+                "%s at %s: %d MiB resident, %s of CPU, %s%n",
                 stage,
+                Instant.now(),
                 node.residentBytes() >> 20,
                 ProcessHandle.of(node.pid())
                         .flatMap(it -> it.info().totalCpuDuration())
@@ -125,7 +149,7 @@ final class LargeViewIT {
                 Http.get("http://127.0.0.1:" + port + "/metrics")
                         .body()
                         .lines()
-                        .filter(it -> it.startsWith("tailrace_memory_bytes") && it.contains("browsers"))
+                        .filter(it -> it.matches("tailrace_(memory_.*browsers|stores_|view_rows).*"))
                         .toList());
         assertThat(node.residentBytes()).isLessThan(CHART_BYTES);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.protocol.view.ViewKeys;
 import io.tailrace.support.Http;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -156,6 +157,45 @@ final class ViewTablesIT {
             admin.deleteTopics(List.of("ending")).all().get();
             assertThat(socket.next("err").getString("code")).isEqualTo("unknown-topic");
         }
+    }
+
+    @Test
+    void reservedKeysAreHiddenOnlyInAView() throws Exception {
+        createView("own");
+        node.topic("plain", 1);
+        try (Socket ofView = subscribe("own");
+                Socket ofPlain = subscribe("plain")) {
+            // The view writes its position between these rows.
+            for (int id = 1; id <= 2; id++) {
+                write("own", id, "a", true);
+                assertThat(ofView.values(1)).containsExactly("{\"n\":" + id + ",\"open\":true}");
+            }
+            producer.send(new ProducerRecord<>("plain", ViewKeys.RESERVED + "position", "ordinary"))
+                    .get();
+            assertThat(ofPlain.values(1)).containsExactly("ordinary");
+        }
+        try (Socket late = subscribe("own")) {
+            assertThat(late.values(2)).allMatch(it -> it.contains("open"));
+        }
+        assertThat(Http.get(node.web() + "v1/topics/plain/records?last=1").body())
+                .contains("ordinary");
+    }
+
+    private static Socket subscribe(String topic) {
+        Socket socket = socket();
+        socket.send(JsonObject.of(
+                        "type",
+                        "sub",
+                        "id",
+                        1,
+                        "topic",
+                        topic,
+                        "from",
+                        "earliest",
+                        "credit",
+                        JsonObject.of("records", 100, "bytes", 100_000))
+                .encode());
+        return socket;
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.view.ViewDefinition;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
@@ -61,7 +62,7 @@ public final class AclAuthorizer implements Authorizer {
         if (verdict == Verdict.NO_RULE
                 && operation == AclOperation.READ
                 && type == ResourceType.TOPIC
-                && grantsByClaim(resource)) {
+                && isClosedView(principal, host, resource)) {
             return false;
         }
         return (type != ResourceType.TOPIC
@@ -70,10 +71,14 @@ public final class AclAuthorizer implements Authorizer {
                 && allows(verdict);
     }
 
-    /** A view's claim counts as a rule, so that a cluster which is open without rules does not open all its tenants. */
-    private boolean grantsByClaim(String name) {
+    /** Returns true for a view that needs a rule even in a cluster that is open without rules: it has a claim, or the user may not read its source. */
+    private boolean isClosedView(KafkaPrincipal principal, String host, String name) {
         TopicImage topic = metadata.image().topics().get(name);
-        return topic != null && topic.configs().containsKey(ViewDefinition.CLAIM);
+        Map<String, String> configs = topic == null ? Map.of() : topic.configs();
+        String source = configs.get(ViewDefinition.SOURCE);
+        return source != null
+                && (configs.containsKey(ViewDefinition.CLAIM)
+                        || !allows(principal, host, AclOperation.READ, ResourceType.TOPIC, source.trim()));
     }
 
     @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -13,6 +15,7 @@ import io.tailrace.gateway.session.KeyScope;
 import io.tailrace.protocol.view.ViewDefinition;
 import io.tailrace.protocol.view.ViewKeys;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,22 +35,31 @@ final class TokenClaims implements Claims {
 
     private static final JsonFactory JSON = new JsonFactory();
 
+    /** This object, the header of its text, and the cached scope of one tenant. */
+    private static final int OVERHEAD_BYTES = 400;
+
     private record Parsed(String claim, KeyScope keys) {}
 
     private final MetadataView metadata;
     private final Authorizer authorizer;
     private final KafkaPrincipal principal;
 
-    /** It is kept as text, because a connection holds it, and few of them read views. */
-    private final String json;
+    /** The claims stay unparsed, because each connection keeps them, and few connections read views. */
+    private final byte[] json;
 
-    private volatile @Nullable Parsed last;
+    /** The reference is soft, because a claim with many tenants takes more heap than was charged. */
+    private volatile @Nullable SoftReference<Parsed> last;
 
     TokenClaims(MetadataView metadata, Authorizer authorizer, KafkaPrincipal principal, String json) {
         this.metadata = metadata;
         this.authorizer = authorizer;
         this.principal = principal;
-        this.json = json;
+        this.json = json.getBytes(UTF_8);
+    }
+
+    @Override
+    public int heapBytes() {
+        return OVERHEAD_BYTES + json.length;
     }
 
     @Override
@@ -63,10 +75,13 @@ final class TokenClaims implements Claims {
                 || authorizer.denies(principal, host, AclOperation.READ, ResourceType.TOPIC, topic)) {
             return NO_KEYS;
         }
-        Parsed parsed = last;
+        SoftReference<Parsed> cached = last;
+        Parsed parsed = cached == null ? null : cached.get();
         if (parsed == null || !parsed.claim.equals(view.claim().get())) {
-            parsed = new Parsed(view.claim().get(), tenants(json, view.claim().get()));
-            last = parsed;
+            parsed = new Parsed(
+                    view.claim().get(),
+                    tenants(new String(json, UTF_8), view.claim().get()));
+            last = new SoftReference<>(parsed);
         }
         return parsed.keys;
     }

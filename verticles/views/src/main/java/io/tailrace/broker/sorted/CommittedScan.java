@@ -26,6 +26,9 @@ public final class CommittedScan {
     /** The size of decompressed records at which a scan stops. */
     private static final int MAX_UNPACKED_BYTES = 4 << 20;
 
+    /** The heap that a visitor needs for a record besides its bytes. Tiny records compress by the hundred thousand. */
+    private static final int RECORD_OVERHEAD_BYTES = 500;
+
     private long offset;
     private int leaderEpoch;
     private boolean hasGap;
@@ -77,7 +80,7 @@ public final class CommittedScan {
                 if (record.offset() >= offset) {
                     offset = record.offset() + 1;
                     leaderEpoch = next.partitionLeaderEpoch();
-                    unpackedBytes += next.isCompressed() ? record.sizeInBytes() : 0;
+                    unpackedBytes += next.isCompressed() ? record.sizeInBytes() + RECORD_OVERHEAD_BYTES : 0;
                     if (!visitor.test(record) || unpackedBytes > MAX_UNPACKED_BYTES) {
                         return false;
                     }

@@ -64,7 +64,7 @@ public final class RocksEngine implements StoreEngine {
         }
     }
 
-    /** What an interrupted deletion leaves must not open as a store, so the directory first gets another name. */
+    /** Renames the directory first, so that a partly deleted store is never opened. */
     @Override
     public void delete(String name) {
         Path directory = root.resolve(name);

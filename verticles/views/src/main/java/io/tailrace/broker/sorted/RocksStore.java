@@ -154,7 +154,7 @@ final class RocksStore implements SortedStore {
         return bufferedBytes;
     }
 
-    /** The writer of another store calls this, so a failure is kept for this store's own. */
+    /** Starts a flush. The caller may be another store's writer, so a failure is saved, and thrown by the next {@link #snapshot}. */
     void beginFlush() {
         bufferedBytes = 0;
         ifOpen(() -> {

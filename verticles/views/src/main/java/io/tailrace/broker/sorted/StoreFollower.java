@@ -31,7 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +79,7 @@ final class StoreFollower {
     private @Nullable SortedStore store;
     private @Nullable ReadGate reading;
     private StorePosition position = StorePosition.EMPTY;
+    private long consistentFrom;
     private boolean isEmpty;
     private boolean mustRebuild;
     private boolean isStopped;
@@ -227,6 +228,7 @@ final class StoreFollower {
         store = opened;
         try (StoreSnapshot snapshot = opened.snapshot()) {
             position = StorePosition.in(snapshot);
+            consistentFrom = StorePosition.consistentFrom(snapshot);
         }
         isEmpty = position.offset() == 0;
         if (!position.equals(StorePosition.EMPTY) && position.format() != use.format()) {
@@ -278,7 +280,11 @@ final class StoreFollower {
             throw outdated("the log does not continue at offset " + position.offset());
         }
         if (isOutside) {
-            write(target, new StorePosition(use.format(), Math.max(0, result.logStartOffset()), -1), batch -> {});
+            write(target, batch -> {
+                StorePosition.putConsistentFrom(Long.MAX_VALUE, batch);
+                return positionAt(Math.max(0, result.logStartOffset()), -1);
+            });
+            consistentFrom = Long.MAX_VALUE;
         }
         if (isOutside || result.error() != Errors.NONE) {
             stepAfter(READ_BACKOFF.delayMs(refusals++));
@@ -304,40 +310,62 @@ final class StoreFollower {
     private void apply(TopicImage topic, SortedStore target, Read.Result result, ByteBuffer batches) {
         CommittedScan scan = new CommittedScan(position.offset(), position.leaderEpoch());
         List<Record> records = new ArrayList<>();
-        scan.run(result, batches, records::add);
+        List<StorePosition> positions = new ArrayList<>();
+        scan.run(result, batches, record -> {
+            positions.add(positionAt(scan.offset(), scan.leaderEpoch()));
+            return records.add(record);
+        });
         if (scan.hasGap()
                 && !isEmpty
                 && emptyAtMs
                         <= SteadyClock.nowMs()
                                 - deps.configs().apply(topic).compaction().deleteRetentionMs()) {
-            throw outdated("it may have missed a tombstone that is older than delete.retention.ms");
+            throw outdated(
+                    "it may have missed an expired tombstone. If this repeats, raise the topic's delete.retention.ms");
         }
-        if (scan.offset() > position.offset()) {
-            write(
-                    target,
-                    new StorePosition(use.format(), scan.offset(), scan.leaderEpoch()),
-                    batch -> use.apply(topic, records, batch));
-            isEmpty = false;
+        // The record that replaced a missing one lies before the committed end, which only the leader knows for
+        // certain.
+        boolean knowsEnd = replicas(topic).leader() == deps.nodeId() && !result.isEndUnknown();
+        long from = Math.min(
+                scan.hasGap() ? Long.MAX_VALUE : consistentFrom, knowsEnd ? result.lastStableOffset() : Long.MAX_VALUE);
+        boolean hasAdvanced = scan.offset() > position.offset();
+        if (hasAdvanced || from != consistentFrom) {
+            write(target, batch -> {
+                int count = use.apply(topic, records, batch);
+                if (from != consistentFrom) {
+                    StorePosition.putConsistentFrom(from, batch);
+                }
+                return count < records.size()
+                        ? positions.get(count - 1)
+                        : positionAt(scan.offset(), scan.leaderEpoch());
+            });
+            consistentFrom = from;
+            isEmpty &= !hasAdvanced;
         }
     }
 
     /** Returns true if more work is due. */
     private boolean maintain(TopicImage topic, SortedStore target) {
         AtomicBoolean isBusy = new AtomicBoolean();
-        write(
-                target,
-                new StorePosition(use.format(), position.offset(), position.leaderEpoch()),
-                batch -> isBusy.set(use.maintain(topic, position.offset(), batch)));
+        write(target, batch -> {
+            isBusy.set(use.maintain(topic, position.offset(), batch));
+            return positionAt(position.offset(), position.leaderEpoch());
+        });
         maintenanceDueMs = isBusy.get() ? 0 : SteadyClock.nowMs() + TICK_MS;
         sizeBytes = target.sizeBytes();
         purges.poll(topic, target);
         return isBusy.get();
     }
 
-    private void write(SortedStore target, StorePosition next, Consumer<StoreBatch> changes) {
+    private StorePosition positionAt(long offset, int leaderEpoch) {
+        return new StorePosition(use.format(), offset, leaderEpoch);
+    }
+
+    /** @param changes fills the batch, and returns the position of the store after it */
+    private void write(SortedStore target, Function<StoreBatch, StorePosition> changes) {
         try (StoreSnapshot before = target.snapshot()) {
             StoreBatch batch = new StoreBatch(before);
-            changes.accept(batch);
+            StorePosition next = changes.apply(batch);
             if (batch.count() > 0 || next.offset() != position.offset()) {
                 next.addTo(batch);
                 purges.onWrite(batch);

@@ -30,7 +30,11 @@ record Change(long offset, int leaderEpoch, Stamp stamp, @Nullable String id, St
      * @param defect must not quote the record
      * @param halts whether the view waits for an operator, instead of removing the row
      */
-    record Unreadable(String defect, boolean halts) implements Action {}
+    record Unreadable(String defect, boolean halts) implements Action {
+        static final Unreadable DEFAULT_TENANT = new Unreadable(
+                "its tenant is the default of a nullable column, which Kafka Connect may have written in place of NULL",
+                true);
+    }
 
     long heapBytes() {
         return OVERHEAD_BYTES

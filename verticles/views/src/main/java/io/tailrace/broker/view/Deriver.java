@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Deriver {
 
-    /** Notes stay this long after all partitions have passed them, for late producers and restarted connectors. */
+    /** How long a {@linkplain ViewRecord note} is kept after all partitions have passed it. Late producers and restarted connectors need it. */
     static final long NOTE_RETENTION_MS = 3_600_000;
 
     private static final long EXPIRY_CHECK_MS = 60_000;
@@ -45,7 +45,7 @@ final class Deriver {
     private Uuid sourceId;
     private long completeMs;
 
-    /** Null while the topic of that name cannot be used. */
+    /** Null while the source is missing, or has been replaced by another topic. */
     private @Nullable Source source;
 
     private @Nullable Halt sourceHalt;
@@ -91,7 +91,7 @@ final class Deriver {
         }
     }
 
-    /** Returns the reads to begin. Each needs one {@link #onRead}. The changes that wait take at most twice the budget. */
+    /** Returns the reads to begin. Each needs one {@link #onRead}. Queued changes take at most twice the budget. */
     List<SourceRead> reads(long budgetBytes, long nowMs) {
         if (source == null) {
             return List.of();
@@ -124,7 +124,7 @@ final class Deriver {
         } else if (result instanceof SourceRead.Changes it && !mayHaveMissed(partition, it, from, wallMs)) {
             partition.onChanges(read, it, nowMs);
         } else if (partition.head() != null) {
-            partition.onFailure("", nowMs); // A halt names the stored position, so the waiting changes come first.
+            partition.onFailure("", nowMs); // A halt reports the stored position, so the queue must drain first.
         } else if (result instanceof SourceRead.OutOfRange it) {
             onOutOfRange(partition, it, nowMs);
         } else if (isSkipped(partition)) {
@@ -210,7 +210,7 @@ final class Deriver {
         return partitions.stream().mapToLong(SourcePartition::currentMs).min().orElse(SourcePartition.NEVER);
     }
 
-    /** One order ends the halts of all partitions that have the same remedy. */
+    /** Merges the halts that have the same remedy, so that one command resumes all their partitions. */
     private @Nullable Halt halt() {
         List<Halt> halts = partitions.stream()
                 .map(SourcePartition::halt)
@@ -224,7 +224,7 @@ final class Deriver {
                 .filter(it -> it.remedy().equals(first.remedy()) && !it.skip().isEmpty())
                 .map(Halt::skip)
                 .toList();
-        String others = skips.size() > 1 ? " (" + skips.size() + " partitions have halted so)" : "";
+        String others = skips.size() > 1 ? " (" + skips.size() + " partitions are affected)" : "";
         return new Halt(first.cause() + others, first.remedy(), String.join(",", skips));
     }
 

@@ -65,10 +65,13 @@ record Halt(String cause, String remedy, String skip) {
     }
 
     static Halt unreadable(String view, Change change, String defect) {
+        String remedy = change.action().equals(Change.Unreadable.DEFAULT_TENANT)
+                ? "If the converter has had replace.null.with.default=false since before that record, or the column is never NULL,"
+                        + " run: tailrace views alter " + view + " --accept-default-tenant"
+                : "Correct its producer, or register its schema";
         return new Halt(
                 "the record at " + change.place() + " of the source cannot be read: " + defect,
-                "Correct its producer, or register its schema. To continue without the record, run: tailrace views skip "
-                        + view,
+                remedy + ". To continue without the record, run: tailrace views skip " + view,
                 change.stamp().partition() + ":" + change.offset());
     }
 }

@@ -15,10 +15,10 @@ import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.memory.GatewayMemory;
 import io.tailrace.gateway.view.ViewService;
 import io.tailrace.log.LogConfig;
 import io.tailrace.protocol.health.Problem;
-import io.tailrace.protocol.health.ProblemCode;
 import io.tailrace.protocol.time.SteadyClock;
 import io.tailrace.protocol.view.ViewDefinition;
 import io.tailrace.protocol.view.ViewPreview;
@@ -45,9 +45,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link ViewHost} for each view that this node leads. Thread-safe. */
 public final class NodeViews implements ViewService {
-
-    /** A shorter lag is normal after a change of leader. */
-    private static final long REPORTED_LAG_MS = 30_000;
 
     private static final long PROOF_TIMEOUT_MS = 5_000;
     private static final int MAX_PREVIEWS = 4;
@@ -77,7 +74,10 @@ public final class NodeViews implements ViewService {
         this.deps = deps;
         this.lanes = new Lanes(vertx, "tailrace-views", threads);
         this.reader = new SourceReader(
-                deps.logs, new RegistryLag(deps.registry), new Lanes(vertx, "tailrace-view-decoder", threads), memory);
+                deps.logs,
+                new RegistryLag(deps.registry, GatewayMemory.of(vertx).envelopes()),
+                new Lanes(vertx, "tailrace-view-decoder", threads),
+                memory);
         this.meters = new ViewMeters(registry);
     }
 
@@ -126,7 +126,7 @@ public final class NodeViews implements ViewService {
         }
     }
 
-    /** The changes that wait may take twice this for each view. The other half of the account is for reads. */
+    /** Returns the budget of one view, whose queues may take twice as much. That leaves half of the account for reads. */
     private long budgetBytes() {
         return reader.memory().limitBytes() / 4 / Math.max(1, hosts.size());
     }
@@ -191,21 +191,7 @@ public final class NodeViews implements ViewService {
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
         for (ViewHost host : hosts.values()) {
-            ViewStatus status = statusOf(host);
-            String view = "the view " + status.name();
-            boolean isLate = SteadyClock.nowMs() - host.behindSinceMs() > REPORTED_LAG_MS;
-            if (status.state() == ViewStatus.State.HALTED) {
-                problems.add(ProblemCode.VIEW_HALTED.at(deps.nodeId, view + " has halted, because " + status.cause()));
-            } else if (isLate
-                    && (status.state() == ViewStatus.State.BEHIND
-                            || !status.cause().isEmpty())) {
-                String cause = status.cause().isEmpty() ? "it has more changes than it can apply" : status.cause();
-                problems.add(ProblemCode.VIEW_BEHIND.at(deps.nodeId, view + " is behind, because " + cause));
-            }
-            if (status.unreadableRows() > 0) {
-                problems.add(ProblemCode.VIEW_ROWS_UNREADABLE.at(
-                        deps.nodeId, view + " lacks rows whose last record cannot be read"));
-            }
+            problems.addAll(ViewProblems.of(statusOf(host), SteadyClock.nowMs() - host.behindSinceMs()));
         }
         return problems;
     }

@@ -34,6 +34,7 @@ final class Sampler {
     private final List<String> errors = new ArrayList<>();
     private String format = "";
     private int records;
+    private boolean hasDefaultTenant;
 
     Sampler(SourceReader reader, ViewDefinition view, TopicImage source) {
         this.reader = reader;
@@ -82,7 +83,8 @@ final class Sampler {
 
     private SourceDecoder decoder() {
         SourceDecoder decoder = reader.decoder(view, source);
-        decoder.observe((found, names) -> {
+        decoder.observe((found, names, hasDefault) -> {
+            hasDefaultTenant |= hasDefault;
             format = found;
             names.stream().takeWhile(name -> columns.size() < MAX_COLUMNS).forEach(columns::add);
         });
@@ -109,6 +111,7 @@ final class Sampler {
     private ViewPreview result(boolean isStartGone) {
         Map<String, String> shown = new LinkedHashMap<>();
         rows.values().forEach(put -> shown.put(put.key(), put.row()));
-        return new ViewPreview(shown, List.copyOf(columns), format, records, List.copyOf(errors), isStartGone);
+        return new ViewPreview(
+                shown, List.copyOf(columns), format, records, List.copyOf(errors), isStartGone, hasDefaultTenant);
     }
 }

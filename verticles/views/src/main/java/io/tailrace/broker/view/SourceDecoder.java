@@ -13,11 +13,11 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.utils.Utils;
@@ -43,29 +43,35 @@ final class SourceDecoder {
     private record Key(String id, String shape, Map<String, String> fields) {}
 
     /** @param operation Debezium's letter; empty for a value that is the row itself */
-    private record Event(String operation, Map<String, String> fields) {}
+    private record Event(String operation, Map<String, String> fields, Fields value) {}
+
+    /** Receives what a preview needs to know about each row. */
+    interface Observer {
+        void onRow(String format, Set<String> columns, boolean hasDefaultTenant);
+    }
 
     private final ViewDefinition view;
-    private final RecordDecoder schemas;
+    private final TopicSchemas schemas;
+    private final RecordDecoder decoder;
     private final boolean isImported;
-    private BiConsumer<String, Set<String>> observer = (format, columns) -> {};
+    private Observer observer = (format, columns, hasDefaultTenant) -> {};
     private String format = "";
 
     /** @param isImported whether a mirror or a restore writes the source, so that a missing schema may still arrive */
     SourceDecoder(ViewDefinition view, TopicSchemas schemas, boolean isImported) {
         this.view = view;
-        this.schemas = new RecordDecoder(schemas);
+        this.schemas = schemas;
+        this.decoder = new RecordDecoder(schemas);
         this.isImported = isImported;
     }
 
-    /** Reports the format and all column names of each row. */
-    void observe(BiConsumer<String, Set<String>> newObserver) {
+    void observe(Observer newObserver) {
         observer = newObserver;
     }
 
     /** Throws only while the registry is unavailable. */
     Change decode(int partition, int leaderEpoch, Record record) {
-        Decoded decoded = schemas.decode(record);
+        Decoded decoded = decoder.decode(record);
         Stamp stamp = new Stamp(partition, record.timestamp(), 0, 0, 0);
         Key key = null;
         Change.Action action;
@@ -85,7 +91,7 @@ final class SourceDecoder {
 
     private Fields fields(Decoded.@Nullable Part part, ByteBuffer bytes, String name) {
         if (part == null) {
-            return Fields.of(bytes);
+            return schemas.parseJson(bytes);
         }
         if (part.isPending()) {
             throw new IllegalStateException(part.error());
@@ -166,11 +172,11 @@ final class SourceDecoder {
         boolean hasRow = fields.containsKey("after") || fields.containsKey("before");
         boolean isEnvelope =
                 operation.equals("t") ? hasRow || !record.hasKey() : hasRow && ROW_OPERATIONS.contains(operation);
-        return new Event(isEnvelope ? operation : "", fields);
+        return new Event(isEnvelope ? operation : "", fields, value);
     }
 
     private static Stamp stamp(Stamp plain, Event event) {
-        // A transaction that commits after a snapshot may have written before the snapshot's place in the log.
+        // A transaction that commits after a snapshot may have written before the snapshot's LSN.
         Map<String, String> source = event.operation.equals("r") ? Map.of() : Columns.split(event.fields.get("source"));
         return new Stamp(
                 plain.partition(),
@@ -198,7 +204,13 @@ final class SourceDecoder {
         }
         Map<String, String> row = isPlain ? event.fields : Columns.split(event.fields.get("after"));
         key.fields.forEach(row::putIfAbsent);
-        observer.accept(isPlain ? format : "Debezium in " + format, row.keySet());
+        List<String> tenant = view.by()
+                .map(column -> isPlain ? List.of(column) : List.of("after", column))
+                .orElse(List.of());
+        observer.onRow(isPlain ? format : "Debezium in " + format, row.keySet(), event.value.hasDefaultForNull(tenant));
+        if (!view.acceptsDefaultTenant() && event.value.mayStandForNull(tenant)) {
+            return Change.Unreadable.DEFAULT_TENANT;
+        }
         byte[] oldKey = header(record, OLD_KEY);
         // In a new row, the placeholder is what a user has typed.
         boolean hasPlaceholders = (isPlain || event.operation.equals("u") || oldKey != null)

@@ -86,7 +86,7 @@ final class SourcePartition {
         return halt;
     }
 
-    /** Returns what keeps the partition from its end besides the amount of work, or an empty text. */
+    /** Returns what the partition is waiting for, or an empty string. */
     String hindrance() {
         if (!failure.isEmpty()) {
             return "partition " + index + " of the source cannot be read: " + failure;
@@ -139,7 +139,7 @@ final class SourcePartition {
             bytes += change.heapBytes();
         }
         queuedBytes += bytes;
-        // What is read but not decoded must be read again.
+        // Records beyond the heap limit are fetched again, so reads shrink until they fit.
         readBytes = Math.clamp(
                 bytes >= read.maxHeapBytes() ? readBytes / 2 : readBytes * 5L / 4, MIN_READ_BYTES, MAX_READ_BYTES);
         readOffset = found.nextOffset();
@@ -185,7 +185,7 @@ final class SourcePartition {
         }
     }
 
-    /** Returns true if this partition has no record left that precedes another's head. Of two that wait, the older goes on. */
+    /** Returns true if this partition has no record left that precedes another's head. If both wait, the older record goes first. */
     boolean hasPassedHeadOf(SourcePartition other, long nowMs) {
         Queued waiting = other.queue.element();
         Stamp stamp = waiting.change.stamp();
@@ -195,7 +195,7 @@ final class SourcePartition {
                 || (own != null && own.stamp().hides(stamp) && nowMs >= waiting.readMs + REORDER_MS);
     }
 
-    /** The place is read again from time to time, because a schema or a replica may arrive. */
+    /** Halts the partition. It still retries periodically, because a missing schema or replica may arrive. */
     void haltFor(Halt reason, long nowMs) {
         continueAt(place);
         halt = reason;

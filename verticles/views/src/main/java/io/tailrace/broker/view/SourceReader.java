@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 /** Reads sources from their leaders, and decodes them on workers. Futures complete on the caller's context. */
 record SourceReader(LogShards logs, RegistryLag registry, Lanes decoders, MemoryAccount memory) {
 
-    /** An idle partition is known to be current as of the start of its last read, so this is well below the tolerated lag. */
+    /** The duration of a long poll. It must be well below the tolerated lag, because an idle partition is current as of the start of its last read. */
     private static final long WAIT_MS = 500;
 
     /** A view may use only the schemas that every reader of its source may use. */
@@ -51,7 +51,8 @@ record SourceReader(LogShards logs, RegistryLag registry, Lanes decoders, Memory
         if (bytes == 0) {
             return Future.succeededFuture(read.decode(reply, batches.get(), decoder.get()));
         }
-        // The waiting reads of all partitions can return at once. The others are few, and guarantee progress.
+        // The long polls of all partitions can return at once, so they may be dropped.
+        // Other reads are few, and are always accepted.
         if (read.waits() && !memory.fits(bytes)) {
             reply.records().release();
             return Future.failedFuture("the node's memory for views is in use");

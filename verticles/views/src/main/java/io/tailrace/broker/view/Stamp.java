@@ -10,7 +10,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  * Where and when a change was made. The last three fields come from Debezium's envelope, and are 0 without one.
  *
  * @param micros when the connector saw the change. It orders a TRUNCATE and the inserts of the same millisecond
- * @param lsn the place in PostgreSQL's log; 0 in a snapshot
+ * @param lsn PostgreSQL's log sequence number; 0 in a snapshot
  */
 record Stamp(int partition, long timestampMs, long micros, long lsn, long commitMs) {
 
@@ -20,12 +20,12 @@ record Stamp(int partition, long timestampMs, long micros, long lsn, long commit
             .thenComparingLong(Stamp::micros)
             .thenComparingInt(Stamp::partition);
 
-    /** Returns true if this change outranks one that is read after it. Offsets decide within a partition, and times between them. */
+    /** Returns true if this change takes precedence over one that is read after it. Offsets decide within a partition, and times between them. */
     boolean hides(Stamp readLater) {
         return partition != readLater.partition && ORDER.compare(this, readLater) > 0;
     }
 
-    /** Returns true if a restarted connector repeats this change. A restored database may reuse places, but not times. */
+    /** Returns true if a restarted connector repeats this change. A restored database may reuse LSNs, but not commit times. */
     boolean isRepeatedAfter(Stamp applied) {
         return lsn != 0 && lsn < applied.lsn && commitMs <= applied.commitMs;
     }

@@ -140,7 +140,7 @@ final class ViewBatch {
         return ViewRecord.HIDDEN + id + "/" + stamp.partition();
     }
 
-    /** Debezium's tombstone repeats the header of the deletion, without a place in the log. */
+    /** Debezium's tombstone repeats the header of the deletion, without an LSN. */
     private void keepMoved(String id, Change change, @Nullable String row) {
         if (change.stamp().lsn() == 0 ? row != null : value(movedKey(id, change)) == null) {
             add(new ViewRecord(movedKey(id, change), row == null ? Columns.NULL : row, null));
@@ -173,7 +173,8 @@ final class ViewBatch {
         }
     }
 
-    /** The deletion of the old id normally has left the row. It may also be late, or repeated after its note has expired. */
+    /** Returns the row from before a change of its primary key. The deletion of the old id has normally saved it in a note, but that
+     * deletion may be unread, or its note expired. */
     private @Nullable String movedRow(String oldId, Change change, @Nullable Latest own) {
         String moved = value(movedKey(oldId, change));
         if (Columns.isObject(moved)) {
@@ -204,7 +205,7 @@ final class ViewBatch {
         }
     }
 
-    /** The old row must go, because its tenant may have changed. */
+    /** Removes the row of an unreadable record, because its tenant may have changed. */
     private void reject(String id, Change change, String defect, @Nullable Latest latest) {
         lastUnreadable = change.place() + ": " + defect;
         replace(

@@ -138,7 +138,7 @@ final class ViewHost {
         return Future.fromCompletionStage(deps.stores().whenApplied(partition, offset, STORE_TIMEOUT_MS), context)
                 .compose(isApplied -> isApplied
                         ? Future.succeededFuture(offset)
-                        : waitFor("the store of its leader has yet to apply its log"));
+                        : waitFor("the store of its leader is behind its log"));
     }
 
     private static Future<Long> waitFor(String cause) {
@@ -199,13 +199,13 @@ final class ViewHost {
         if (halt != null && !halt.equals(progress.halt())) {
             LOG.warn("the view {} has halted, because {}. {}", partition.topic(), halt.cause(), halt.remedy());
         }
-        // A refused write stays the cause while each new machine tries it again.
+        // The status keeps reporting a failed write until a retry succeeds.
         boolean isRetrying =
                 failures > 0 && progress.saved() != null && next.hindrance().isEmpty();
         progress = isRetrying ? next.hinderedBy(progress.hindrance()) : next;
     }
 
-    /** The life of one machine, which ends at the first failure. */
+    /** Drives one {@link Deriver} until the first failure. The host then loads a new one from the store. */
     private final class Run {
         private final Deriver machine;
         private ViewDefinition view;

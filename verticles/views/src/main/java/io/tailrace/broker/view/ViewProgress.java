@@ -5,7 +5,8 @@ import io.tailrace.protocol.view.ViewStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a view's leader last knew. Its readers judge its age themselves, so a leader whose thread hangs is behind.
+ * The last progress that a view's leader has published. Callers compare it with their own clock, so a view whose thread hangs is
+ * reported as behind.
  *
  * @param saved null until the leader has loaded it
  * @param currentMs the latest steady time whose source records the store is known to reflect

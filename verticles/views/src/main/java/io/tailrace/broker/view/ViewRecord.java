@@ -16,8 +16,11 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record of a view's log. An id has at most one live key: that of its row, or of a note on why it has none. The
- * tombstone of its old key always precedes the record of the new one.
+ * One record of a view's log: a row, a checkpoint or a <i>note</i>. A note is a record with a reserved key, in which the leader
+ * keeps what it must remember about an id.
+ *
+ * <p>An id has at most one live key: that of its row, or of a note on why it has none. The tombstone of its old key always precedes
+ * the record of the new one.
  *
  * @param value JSON; null for a tombstone
  * @param stamp present in the live record of an id
@@ -26,16 +29,16 @@ record ViewRecord(String key, @Nullable String value, @Nullable Stamp stamp) {
 
     static final String CHECKPOINT = ViewKeys.RESERVED + "position";
 
-    /** Before an id: a deletion that must hide older records in other partitions of the source. */
+    /** The prefix of {@code deleted/ID}. The deletion must hide older records in other partitions of the source. */
     static final String DELETED = ViewKeys.RESERVED + "deleted/";
 
-    /** Before an id: its last record could not be read. */
+    /** The prefix of {@code unreadable/ID}. The row's last record could not be read. */
     static final String UNREADABLE = ViewKeys.RESERVED + "unreadable/";
 
-    /** Before an old id and a place in the database's log: the row that has got another id there. */
+    /** The prefix of {@code moved/OLD_ID/LSN}. The value is the row whose primary key changed at that LSN. */
     static final String MOVED = ViewKeys.RESERVED + "moved/";
 
-    /** Before an id and a partition of the source: its row there, which a newer one in another partition hides. */
+    /** The prefix of {@code hidden/ID/PARTITION}. The value is a row that a newer one in another source partition has replaced. */
     static final String HIDDEN = ViewKeys.RESERVED + "hidden/";
 
     private static final String STAMP_HEADER = "source";

@@ -9,7 +9,6 @@ import io.tailrace.cluster.store.StoreReader;
 import io.tailrace.cluster.store.StoreUse;
 import io.tailrace.gateway.rows.ViewRows;
 import io.tailrace.protocol.view.ViewDefinition;
-import io.tailrace.protocol.view.ViewKeys;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -56,14 +55,10 @@ public final class ViewStore implements StoreUse {
     }
 
     @Override
-    public void apply(TopicImage topic, List<Record> records, StoreBatch batch) {
-        records.forEach(record -> index(ViewRecord.of(record), record.timestamp(), batch));
-        ViewRows.apply(
-                topic,
-                records.stream()
-                        .filter(record -> !ViewKeys.isReserved(record.key()))
-                        .toList(),
-                batch);
+    public int apply(TopicImage topic, List<Record> records, StoreBatch batch) {
+        int count = ViewRows.apply(topic, records, batch);
+        records.subList(0, count).forEach(record -> index(ViewRecord.of(record), record.timestamp(), batch));
+        return count;
     }
 
     @Override

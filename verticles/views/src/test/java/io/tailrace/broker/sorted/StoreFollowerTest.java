@@ -16,6 +16,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.store.StoreBatch;
 import io.tailrace.cluster.store.StoreEngine;
+import io.tailrace.cluster.store.StorePosition;
 import io.tailrace.cluster.store.StoreReader;
 import io.tailrace.cluster.store.StoreSnapshot;
 import io.tailrace.cluster.store.StoreUse;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
@@ -71,8 +73,10 @@ class StoreFollowerTest {
         }
 
         @Override
-        public void apply(TopicImage topic, List<Record> records, StoreBatch batch) {
-            records.forEach(record -> batch.put(Utils.toArray(record.key()), new byte[0]));
+        public int apply(TopicImage topic, List<Record> records, StoreBatch batch) {
+            // It acts as if each record filled the batch.
+            records.stream().limit(1).forEach(record -> batch.put(Utils.toArray(record.key()), new byte[0]));
+            return Math.min(1, records.size());
         }
     }
 
@@ -80,6 +84,7 @@ class StoreFollowerTest {
         final NavigableMap<Long, String> log = new ConcurrentSkipListMap<>();
         volatile ClusterImage image = ClusterImage.empty("c");
         volatile int epoch;
+        volatile boolean isEndUnknown;
 
         @Override
         @SuppressWarnings("unchecked") // the reply of a Read; nobody looks at that of a ReleaseRead
@@ -88,7 +93,8 @@ class StoreFollowerTest {
                     .owner()
                     .timer(5)
                     .map(due -> request instanceof Read read
-                            ? (R) new Read.Reply(List.of(read(read.parts().getFirst())))
+                            ? (R) new Read.Reply(
+                                    List.of(read(read.parts().getFirst()).withUnknownEnd(isEndUnknown)))
                             : null);
         }
 
@@ -102,14 +108,16 @@ class StoreFollowerTest {
             if (next == null) {
                 return Read.Result.nothing(end, end, 0, true);
             }
-            SimpleRecord record = new SimpleRecord(next.getValue().getBytes(UTF_8), new byte[0]);
-            ByteBuffer batch = MemoryRecords.withRecords(next.getKey(), Compression.NONE, epoch, record)
+            SimpleRecord[] consecutive = LongStream.iterate(next.getKey(), log::containsKey, offset -> offset + 1)
+                    .mapToObj(offset -> new SimpleRecord(log.get(offset).getBytes(UTF_8), new byte[0]))
+                    .toArray(SimpleRecord[]::new);
+            ByteBuffer batch = MemoryRecords.withRecords(next.getKey(), Compression.NONE, epoch, consecutive)
                     .buffer();
             LogRead.Records records = new LogRead.Records(
                     List.of(new LogSlice.OfMemory(batch, () -> {})),
                     batch.remaining(),
                     next.getKey(),
-                    next.getKey() + 1);
+                    next.getKey() + consecutive.length);
             return new Read.Result(Errors.NONE, records, end, end, 0, List.of(), null);
         }
 
@@ -196,6 +204,33 @@ class StoreFollowerTest {
         start(1, 0);
 
         assertThat(keys()).containsExactly("a", "b");
+    }
+
+    @Test
+    void aStoreThatHasMissedARecordIsConsistentOnlyFromTheKnownEndOfTheLog() throws Exception {
+        replica.log.putAll(Map.of(1L, "a", 2L, "b"));
+        start(1, 0);
+        assertThat(consistentFrom()).isZero();
+        stores.stop().await();
+
+        replica.isEndUnknown = true;
+        replica.log.putAll(Map.of(4L, "c", 5L, "d"));
+        start(1, 0);
+        assertThat(consistentFrom()).isEqualTo(Long.MAX_VALUE);
+        stores.stop().await();
+
+        replica.isEndUnknown = false;
+        start(1, 0);
+        assertThat(consistentFrom()).isEqualTo(6);
+        replica.log.put(6L, "e");
+        assertThat(consistentFrom()).isEqualTo(6);
+    }
+
+    private long consistentFrom() throws Exception {
+        assertThat(keys()).containsAll(replica.log.values());
+        try (StoreSnapshot store = stores.snapshot(PARTITION)) {
+            return StorePosition.consistentFrom(store);
+        }
     }
 
     @Test

@@ -105,6 +105,36 @@ class DeriverTest {
     }
 
     @Test
+    void aTenantThatMayStandForNullHaltsUntilItIsAcceptedOrSkipped() {
+        ModelView view = withDefaultTenant(true).run();
+        assertThat(view.rows()).containsExactly("b/1={'v':'x'}");
+        assertThat(view.status().remedy()).contains("--accept-default-tenant");
+        view.configs.put(ViewDefinition.ACCEPT_DEFAULT_TENANT, "true");
+        assertThat(view.run().rows()).containsExactly("a/1={'v':'y'}");
+
+        assertThat(withDefaultTenant(true).run().skip().rows()).isEmpty();
+        assertThat(withDefaultTenant(false).run().rows()).containsExactly("a/1={'v':'y'}");
+    }
+
+    private static ModelView withDefaultTenant(boolean isNullable) {
+        String head = "{'schema':{'type':'struct','fields':[{'field':'after','type':'struct','fields':["
+                + "{'field':'t','type':'string','default':'a','optional':" + isNullable + "}]}]},'payload':";
+        return new ModelView(1)
+                .write(0, "1", head + event("c", 1, row("b", "x")) + "}")
+                .write(0, "1", head + event("u", 2, row("a", "y")) + "}");
+    }
+
+    @Test
+    void aStoreDeletesManyLargeRowsInBatchesOfBoundedSize() {
+        ModelView view = new ModelView(1);
+        IntStream.range(0, 40).forEach(id -> view.write(0, key(id), row("a", "x".repeat(200_000))));
+
+        assertThat(view.run().write(0, null, event("t", 1, null)).run().rows()).isEmpty();
+        assertThat(view.largestStoreBatch).isLessThan(5 << 20);
+        assertThat(view.write(0, key(39), row("a", "y")).run().status().rows()).isOne();
+    }
+
+    @Test
     void eachFormOfDeletionRemovesTheRow() {
         for (String deletion : Arrays.asList(
                 null, "null", "{'schema':null,'payload':null}", event("d", 2, null), "{'__deleted':'true'}")) {
@@ -339,6 +369,34 @@ class DeriverTest {
         assertThat(view.run().status().state()).isEqualTo(State.CURRENT);
         view.nowMs += ViewProgress.MAX_LAG_MS + 1;
         assertThat(view.status().state()).isEqualTo(State.BEHIND);
+    }
+
+    @Test
+    void aLastingLagAndUnreadableRowsAreProblemsUntilTheyEnd() {
+        long lateMs = ViewProblems.REPORTED_LAG_MS + 1;
+        ModelView view = new ModelView(1).write(0, "1", row("a", "x")).write(0, "2", row("a", "x"));
+        view.readRecords = 1;
+        view.step(false);
+        assertThat(ViewProblems.of(view.status(), lateMs))
+                .as("a long first build")
+                .isEmpty();
+
+        view.run().nowMs += lateMs;
+        assertOneProblem(view, lateMs, "view-behind", "more changes than it can apply");
+        view.unavailable.add(0);
+        assertThat(ViewProblems.of(view.run().status(), lateMs - 1)).isEmpty();
+        assertOneProblem(view, lateMs, "view-behind", "partition 0 of the source cannot be read");
+
+        view.unavailable.clear();
+        assertOneProblem(view.write(0, "1", "no JSON").run(), 0, "view-rows-unreadable", "lacks rows");
+        assertThat(ViewProblems.of(view.write(0, "1", null).run().status(), 0)).isEmpty();
+    }
+
+    private static void assertOneProblem(ModelView view, long behindMs, String code, String text) {
+        assertThat(ViewProblems.of(view.status(), behindMs))
+                .singleElement()
+                .asString()
+                .contains(code, text);
     }
 
     @Test

@@ -47,6 +47,7 @@ final class ModelView {
     OptionalLong tombstonesMs = OptionalLong.empty();
     int batchBytes = 100_000;
     int readRecords = 100;
+    long largestStoreBatch;
     long nowMs = 1_700_000_000_000L;
 
     private MapStore store = new MapStore();
@@ -144,9 +145,13 @@ final class ModelView {
     }
 
     private void apply(List<Record> records) {
-        StoreBatch batch = new StoreBatch(store.snapshot());
-        new ViewStore().apply(new TopicImage("view", viewId, List.of(), configs), records, batch);
-        store.write(batch);
+        TopicImage topic = new TopicImage("view", viewId, List.of(), configs);
+        for (int applied = 0; applied < records.size(); ) {
+            StoreBatch batch = new StoreBatch(store.snapshot());
+            applied += new ViewStore().apply(topic, records.subList(applied, records.size()), batch);
+            largestStoreBatch = Math.max(largestStoreBatch, batch.sizeBytes());
+            store.write(batch);
+        }
     }
 
     private SourceRead.Result answer(SourceRead read) {

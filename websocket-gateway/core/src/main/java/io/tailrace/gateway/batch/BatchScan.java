@@ -7,7 +7,6 @@ import io.tailrace.log.append.ItemLimit;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.record.RecordView;
 import io.tailrace.protocol.record.SnappyBlocks;
-import io.tailrace.protocol.view.ViewKeys;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.NavigableSet;
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Iterates over the committed records of stored batches. It decompresses them, and skips records before the position,
- * transaction markers, aborted records, and the reserved records of views.
+ * transaction markers, and aborted records.
  *
  * <p>It decompresses record by record, so a small batch that expands to gigabytes costs only as much as is read. An
  * instance scans consecutive reads of the log, on a worker thread.
@@ -173,20 +172,13 @@ public final class BatchScan {
         for (RecordView record = new RecordView(batch); wanted <= last && record.next(); ) {
             if (record.offset() >= wanted) {
                 boolean isNeeded = keys == null || keys.test(record.key());
-                if (isNeeded && !isReserved(record, batch) && !visitor.visit(frames.wrap(record.toRecord()))) {
+                if (isNeeded && !visitor.visit(frames.wrap(record.toRecord()))) {
                     return false;
                 }
                 pass(record.offset(), batch, visitor);
             }
         }
         return true;
-    }
-
-    /** The first byte spares most records the allocation of their key. */
-    private static boolean isReserved(RecordView record, RecordBatchView batch) {
-        return record.keyLength() > 0
-                && batch.buffer().get(record.keyPosition()) == ViewKeys.RESERVED.charAt(0)
-                && ViewKeys.isReserved(record.key());
     }
 
     private boolean runCompressed(RecordBatch batch, RecordBatchView view, Visitor visitor) {
@@ -197,7 +189,7 @@ public final class BatchScan {
                 Record record = records.next();
                 if (record.offset() >= wanted) {
                     boolean isNeeded = keys == null || keys.test(record.key());
-                    if (isNeeded && !ViewKeys.isReserved(record.key()) && !visitor.visit(frames.wrap(record))) {
+                    if (isNeeded && !visitor.visit(frames.wrap(record))) {
                         return false;
                     }
                     pass(record.offset(), view, visitor);

@@ -194,6 +194,11 @@ public final class FrameSocket extends ChannelInboundHandlerAdapter implements T
     }
 
     @Override
+    public void chargeLogin(int bytes) {
+        ConnectionMemory.chargeLogin(channel.channel(), bytes);
+    }
+
+    @Override
     public String name() {
         return "websocket";
     }

@@ -16,6 +16,9 @@ public interface Transport {
     /** Counts the connection towards an end user's share of the memory. Returns false if that share has no room. */
     boolean tryAssign(String user);
 
+    /** Charges the heap of the client's login, in place of that of its previous login. */
+    void chargeLogin(int bytes);
+
     /** Stops reading frames until {@link #resume}. */
     void pause();
 

@@ -263,7 +263,7 @@ public final class LogSearch {
             this.newestHits = newestHits;
             this.topic = topic;
             this.plan = plan;
-            this.scan = scan;
+            this.scan = scan.forTopic(topic);
             this.wanted = wanted;
             this.bounds = bounds;
             this.maxHits = Math.min(wanted, FIRST_HITS);

@@ -11,7 +11,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One turn of a search in the store of a view. Each turn sees the rows at another offset.
+ * One <i>turn</i> of a search in the store of a view: a request that examines a bounded number of rows.
+ * Each turn sees the rows at another offset.
  *
  * @param ranges ascending and disjoint, except for {@link Kind#KEYS}
  * @param bound a packed rank; no row from it on is wanted

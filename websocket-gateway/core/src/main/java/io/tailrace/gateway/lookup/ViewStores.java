@@ -11,6 +11,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.store.ReplicaStores;
 import io.tailrace.cluster.store.SortedStoreException;
+import io.tailrace.cluster.store.StorePosition;
 import io.tailrace.cluster.store.StoreSnapshot;
 import io.tailrace.gateway.batch.SelectedRecords;
 import io.tailrace.gateway.log.LogShards;
@@ -95,7 +96,7 @@ public final class ViewStores {
         });
     }
 
-    /** Fails with a retriable error unless this node proves that it leads, and its store reaches the offset. */
+    /** Fails with a retriable error unless this node proves that it leads, and its store is consistent and reaches the offset. */
     private <T> Future<T> read(
             List<ContextInternal> lanes, PartitionKey partition, long minOffset, Reading<T> reading) {
         ClusterImage image = metadata.image();
@@ -111,7 +112,7 @@ public final class ViewStores {
                 .compose(proof -> Future.fromCompletionStage(stores.whenApplied(partition, minOffset, WAIT_MS), lane))
                 .map(isApplied -> {
                     try (StoreSnapshot store = stores.snapshot(partition)) {
-                        if (store.offset() < minOffset) {
+                        if (store.offset() < Math.max(minOffset, StorePosition.consistentFrom(store))) {
                             throw Errors.OFFSET_NOT_AVAILABLE.exception("the view's store is behind its log");
                         }
                         return reading.read(store, topic, led.leaderEpoch());

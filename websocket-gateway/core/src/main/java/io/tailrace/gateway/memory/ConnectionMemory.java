@@ -53,6 +53,9 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
     private Reservation reservation;
     private int heapBytes;
 
+    /** The part of {@link #heapBytes} that the client's login takes. */
+    private int loginBytes;
+
     /** Checks an HTTP connection for traffic, or a WebSocket for an unfinished message. */
     private @Nullable Future<?> idleTimer;
 
@@ -157,6 +160,17 @@ public final class ConnectionMemory extends ChannelDuplexHandler implements Send
             it.reservation = it.memory.reserve(Use.CONNECTIONS, user, it.heapBytes);
         }
         return it.hasUser;
+    }
+
+    /** Charges the heap of the client's login, in place of that of its previous login. */
+    public static void chargeLogin(Channel channel, int bytes) {
+        ConnectionMemory it = of(channel);
+        if (it != null) {
+            int change = bytes - it.loginBytes;
+            it.loginBytes = bytes;
+            it.heapBytes += change;
+            it.reservation.resize(it.reservation.bytes() + change);
+        }
     }
 
     /**

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.rows;
 
 import io.tailrace.cluster.store.StoreBatch;
+import io.tailrace.cluster.store.StorePosition;
 import io.tailrace.cluster.store.StoreReader;
 import io.tailrace.gateway.batch.SelectedRecords;
 import java.nio.ByteBuffer;
@@ -56,11 +57,12 @@ public final class ReplacedRows {
     /**
      * Copies the rows that some applied records have replaced, each with the offset of that record.
      *
-     * @return how many of the ascending offsets were examined; 0 if the first one has expired
+     * @return how many of the ascending offsets were examined; 0 if the store does not know what the first one replaced
      */
     public static int copy(StoreReader store, long[] offsets, SelectedRecords out, int maxBytes) {
         int count = 0;
-        if (offsets.length > 0 && offsets[0] >= Marks.in(store).expired) {
+        if (offsets.length > 0
+                && offsets[0] >= Math.max(Marks.in(store).expired, StorePosition.consistentFrom(store))) {
             for (; count < offsets.length && out.sizeBytes() < maxBytes; count++) {
                 byte[] stored = store.get(key(offsets[count]));
                 if (stored != null) {

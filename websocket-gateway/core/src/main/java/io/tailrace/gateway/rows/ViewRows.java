@@ -6,6 +6,7 @@ import io.tailrace.cluster.store.StoreBatch;
 import io.tailrace.cluster.store.StoreReader;
 import io.tailrace.gateway.filter.View;
 import io.tailrace.protocol.view.ViewDefinition;
+import io.tailrace.protocol.view.ViewKeys;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,10 +33,18 @@ public final class ViewRows {
 
     private ViewRows() {}
 
-    /** Applies the next records of a view, except for its reserved ones. */
-    public static void apply(TopicImage topic, List<Record> records, StoreBatch batch) {
+    /**
+     * Applies the next records of a view until the batch is full, and returns their number. It ignores reserved keys. Even tombstones
+     * can fill a batch, because it gets the rows that they replace.
+     */
+    public static int apply(TopicImage topic, List<Record> records, StoreBatch batch) {
         List<ColumnIndex> indexes = IndexBuilder.written(batch.before(), definition(topic));
-        for (Record record : records) {
+        int count = 0;
+        while (count < records.size() && !batch.isFull()) {
+            Record record = records.get(count++);
+            if (ViewKeys.isReserved(record.key())) {
+                continue;
+            }
             byte[] key = join(PREFIX, Utils.toArray(record.key()));
             byte[] old = batch.get(key);
             if (old != null) {
@@ -50,6 +59,7 @@ public final class ViewRows {
             Record after = record.hasValue() ? View.parsed(record) : null;
             indexes.forEach(index -> index.update(before, after, batch));
         }
+        return count;
     }
 
     /** Builds and drops indexes, and forgets replaced rows. Returns true if another step is due at once. */

@@ -3,6 +3,7 @@ package io.tailrace.gateway.search;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.batch.BatchScan;
 import io.tailrace.gateway.batch.SelectedRecords;
 import io.tailrace.gateway.chunk.ChunkWriter;
@@ -94,6 +95,20 @@ public final class SearchScan {
         this.preview = preview;
         this.chunks = false;
         this.test = record -> true;
+    }
+
+    private SearchScan(SearchScan other, TopicImage topic) {
+        this.view = other.view.forTopic(topic);
+        this.undecoded = other.undecoded == null ? null : other.undecoded.forTopic(topic);
+        this.text = other.text;
+        this.preview = other.preview;
+        this.chunks = other.chunks;
+        this.test = other.test;
+    }
+
+    /** See {@link View#forTopic}. */
+    public SearchScan forTopic(TopicImage topic) {
+        return new SearchScan(this, topic);
     }
 
     /**

@@ -2,7 +2,6 @@
 package io.tailrace.gateway.share;
 
 import io.tailrace.gateway.decoding.RegistryLag;
-import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ShareAnswer;
 import io.tailrace.gateway.wire.SharedRecords;
@@ -25,7 +24,6 @@ import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches records from one node for a {@link ShareSubscription}, and sends the client's acknowledgements there. Each fetch opens a new share
@@ -100,8 +98,8 @@ final class ShareLine {
         member.apis()
                 .askNode(node, member.params().visitor(), VERSION, request)
                 .map(ShareFetchResponseData.class::cast)
-                .compose(answer -> RegistryLag.retrying(() -> member.vertx()
-                        .executeBlocking(() -> unpack(answer, member.params().schemas()))))
+                .compose(answer -> RegistryLag.retrying(
+                        () -> member.vertx().executeBlocking(() -> unpack(answer, member.params()))))
                 .onComplete(done -> {
                     isFetching = false;
                     Unpacked got = done.succeeded() ? done.result() : Unpacked.FAILED;
@@ -138,7 +136,7 @@ final class ShareLine {
         }
     }
 
-    private static Unpacked unpack(ShareFetchResponseData answer, @Nullable TopicSchemas schemas) {
+    private static Unpacked unpack(ShareFetchResponseData answer, ShareSubscription.Params params) {
         Errors error = Errors.forCode(answer.errorCode());
         List<SharedRecords> parts = new ArrayList<>();
         for (var topic : answer.responses()) {
@@ -146,7 +144,8 @@ final class ShareLine {
                 if (data.errorCode() != Errors.NONE.code()) {
                     error = Errors.forCode(data.errorCode());
                 } else if (data.records() instanceof MemoryRecords records && records.sizeInBytes() > 0) {
-                    parts.add(SharedRecords.of(data.partitionIndex(), records, data.acquiredRecords(), schemas));
+                    parts.add(SharedRecords.of(
+                            data.partitionIndex(), records, data.acquiredRecords(), params.schemas(), params.isView()));
                 }
             }
         }

@@ -68,11 +68,12 @@ public final class ShareSubscription {
             String group,
             String topicName,
             Supplier<Optional<TopicImage>> topic,
-            @Nullable TopicSchemas schemas) {
+            @Nullable TopicSchemas schemas,
+            boolean isView) {
 
         /** Creates the parameters of a subscription whose records are not decoded with schemas. */
         public Params(Visitor visitor, String group, String topicName, Supplier<Optional<TopicImage>> topic) {
-            this(visitor, group, topicName, topic, null);
+            this(visitor, group, topicName, topic, null, false);
         }
     }
 

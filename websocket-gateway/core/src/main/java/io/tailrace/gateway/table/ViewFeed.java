@@ -21,6 +21,7 @@ import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.tail.TopicTap;
 import io.tailrace.gateway.wire.Range;
+import io.tailrace.protocol.view.ViewKeys;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Feeds a {@link ViewTable} from the tail of the view's partition, and judges whether it is partial. It reads on its own while the tail does not
+ * Feeds a {@link ViewTable} from the tail of the view's partition, and decides whether it is partial. It reads on its own while the tail does not
  * continue at its position. Belongs to the thread of the {@link ViewTables}.
  */
 final class ViewFeed implements ViewLookups.Leader {
@@ -48,10 +49,7 @@ final class ViewFeed implements ViewLookups.Leader {
     /** The heap of the records that one look-up of replaced rows covers. */
     private static final int STEP_BYTES = 1 << 20;
 
-    /** Far below a view's {@code min.compaction.lag.ms}, because a store that has applied a compacted range names wrong replaced rows. */
-    private static final long MAX_CATCH_UP_MS = 60_000;
-
-    /** A change of leader takes fewer. After these, a client without rows gets an error instead of silence. */
+    /** After this many failed checks, clients that have no rows yet get an error. A normal failover causes fewer. */
     private static final int MAX_FAILED_CHECKS = 10;
 
     private static final long NOT_CURRENT = Long.MAX_VALUE;
@@ -299,7 +297,7 @@ final class ViewFeed implements ViewLookups.Leader {
         try {
             return scan.run(read.aborted(), read.batches(), record -> {
                 boolean hasRoom = stepBytes < STEP_BYTES;
-                stepBytes += hasRoom && record.hasKey() ? table.read(record) : 0;
+                stepBytes += hasRoom && record.hasKey() && !ViewKeys.isReserved(record.key()) ? table.read(record) : 0;
                 return hasRoom;
             });
         } finally {
@@ -313,9 +311,8 @@ final class ViewFeed implements ViewLookups.Leader {
         return offsets.isEmpty()
                 ? Future.succeededFuture()
                 : findReplaced(table.lookups.readOffset(), offsets)
-                        .compose(replaced -> !isClosed && lagMs() < MAX_CATCH_UP_MS && table.apply(replaced)
-                                ? apply()
-                                : Future.failedFuture(missedRecords()));
+                        .compose(replaced ->
+                                !isClosed && table.apply(replaced) ? apply() : Future.failedFuture(missedRecords()));
     }
 
     private static OffsetOutOfRangeException missedRecords() {

@@ -66,7 +66,7 @@ final class ViewLookups {
 
     private record Change(Version after, boolean matched, boolean matches) {}
 
-    /** Look-ups of one kind, so that neither counts nor scans delay the rows of open tables. */
+    /** A queue with a concurrency limit. Each kind of look-up has its own, so that neither counts nor scans delay the rows of open tables. */
     private static final class Line {
         final Set<Lookup> waiting = new LinkedHashSet<>();
         int free;
@@ -93,7 +93,7 @@ final class ViewLookups {
         }
 
         /**
-         * Runs a task of several steps when the few before it have ended.
+         * Queues a replay of the log, which takes several requests. Only a few replays run at a time.
          *
          * @param task must run its argument when it ends
          */
@@ -270,7 +270,7 @@ final class ViewLookups {
             super.end();
         }
 
-        /** Clients that open and close tables must not get more look-ups at a time than others. */
+        /** A cancelled look-up keeps its slot until its response arrives. Otherwise a client could exceed the limit by closing tables. */
         @Override
         void free() {
             if (!isInFlight) {
@@ -301,7 +301,7 @@ final class ViewLookups {
         this.memory = memory;
     }
 
-    /** Further matching rows do no harm to a window, or to a reader that names its keys. */
+    /** Returns true if the key is in the range that a result covers. Windows and look-ups by key tolerate extra rows, so they cover all keys. */
     private static boolean isExamined(byte[] key, RowQuery query, RowQuery.Result result) {
         Predicate<RowQuery.After> isBeforeKey = it -> Arrays.compareUnsigned(Utils.toArray(it.key()), key) < 0;
         return query.kind() == RowQuery.Kind.FIRST

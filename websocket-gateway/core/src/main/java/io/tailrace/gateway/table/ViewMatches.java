@@ -81,7 +81,7 @@ final class ViewMatches {
         }
     }
 
-    /** The first rows stand for all, because a column has one type. */
+    /** Checks the filter's operands against the first rows. A sample suffices, because a column has one type. */
     private void checkTypes(TypeCheck types, int sampled, Optional<RowQuery.After> after) {
         lookups.find(
                 RowQuery.Kind.ALL,
@@ -154,7 +154,7 @@ final class ViewMatches {
         return matches;
     }
 
-    /** Looks once whether a table is empty because an operand has another type than its column. */
+    /** Checks once whether a table is empty because an operand has another type than its column. */
     void explainIfEmpty() {
         if (!hasMatched && total == 0 && !hasSampled && !view.filter().fields().isEmpty()) {
             hasSampled = true;

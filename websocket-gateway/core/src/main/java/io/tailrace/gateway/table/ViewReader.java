@@ -22,7 +22,7 @@ final class ViewReader extends PageReader {
     private @Nullable ViewSelection selection;
     private long lastUnneeded = Long.MAX_VALUE;
 
-    /** Since when the request could have had a page, if look-ups took no time. */
+    /** When the current request began to wait for a look-up. */
     private long waitingSinceMs = NEVER;
 
     private boolean isScheduled;

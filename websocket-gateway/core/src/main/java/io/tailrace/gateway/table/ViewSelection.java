@@ -13,6 +13,7 @@ import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Partitions;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.TableQuery;
+import io.tailrace.protocol.view.ViewKeys;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -300,7 +301,7 @@ final class ViewSelection {
         Map<ByteBuffer, Item> items = new LinkedHashMap<>();
         SelectedRecords.forEach(log.records(), (record, isOmitted) -> {
             byte[] key = Utils.toArray(record.key());
-            if (matches.covers(key)) {
+            if (matches.covers(key) && !ViewKeys.isReserved(record.key())) {
                 items.putIfAbsent(ByteBuffer.wrap(key), new Item(key, at.apply(Position.at(record.offset()))));
             }
         });

@@ -49,7 +49,7 @@ final class ViewTables {
     private volatile boolean wasUsed;
     private volatile boolean isClosed;
 
-    /** @param watch judges the lag, which a stalled thread cannot do for itself */
+    /** @param watch another context that checks the lag, so that a stalled thread is noticed */
     ViewTables(ContextInternal context, ContextInternal watch, Tables.Dependencies deps, long maxBytes) {
         this.deps = deps;
         this.later = new Later() {
@@ -111,7 +111,7 @@ final class ViewTables {
     }
 
     /**
-     * Returns true if a new window fits. The last eighth of the memory is for the growth of open ones. Far larger windows give way, so that
+     * Returns true if a new window fits. The last eighth of the memory is for the growth of open ones. Much larger windows are closed, so that
      * a few clients cannot shut out all others.
      */
     private boolean makeRoom(int limit) {
@@ -196,7 +196,7 @@ final class ViewTables {
         return feeds.values().stream().flatMap(feed -> feed.table.selections().stream());
     }
 
-    /** Beyond the gateway's budget, it refuses new clients. Admitted windows end only if they exceed that budget by far. */
+    /** Updates the charged memory. A full gateway refuses new clients, so open windows are closed only far beyond its budget. */
     private void enforceLimits() {
         if (memory.areChangesOverLimit()) {
             selections().forEach(ViewSelection::trimChanges);

@@ -25,7 +25,19 @@ public final class FieldTypes {
     /** By name. The elements of an array and the values of a map are under {@link Field#ANY}. */
     private final Map<String, FieldTypes> children;
 
+    /** The {@link NullDefaults} of a whole schema; empty in its branches. */
+    final Map<List<String>, Value> nullDefaults;
+
     private FieldTypes(@Nullable LogicalType type, Value scale, Map<String, FieldTypes> children) {
+        this(type, scale, children, Map.of());
+    }
+
+    private FieldTypes(
+            @Nullable LogicalType type,
+            Value scale,
+            Map<String, FieldTypes> children,
+            Map<List<String>, Value> nullDefaults) {
+        this.nullDefaults = nullDefaults;
         this.type = type;
         this.scale = scale;
         this.children = children;
@@ -33,17 +45,23 @@ public final class FieldTypes {
 
     /** Reads a schema as Connect's JsonConverter writes it. */
     static FieldTypes ofConnect(String schema) {
-        return connect(parse(schema), 0);
+        return root(schema, it -> connect(it, 0));
     }
 
     /** Reads the names that Connect's Avro converters add. Avro's own logical types are applied by its decoder. */
     public static FieldTypes ofAvro(String schema) {
-        return schema.contains("connect.name") ? avro(parse(schema), new HashMap<>(), 0) : NONE;
+        return schema.contains("connect.name") ? root(schema, it -> avro(it, new HashMap<>(), 0)) : NONE;
     }
 
     /** Reads the titles that Connect's converter for JSON Schema adds. */
     public static FieldTypes ofJsonSchema(String schema) {
-        return schema.contains("connect.type") ? jsonSchema(parse(schema), 0) : NONE;
+        return schema.contains("connect.type") ? root(schema, it -> jsonSchema(it, 0)) : NONE;
+    }
+
+    private static FieldTypes root(String schema, Function<Object, FieldTypes> reader) {
+        Object json = parse(schema);
+        FieldTypes types = json == null ? NONE : reader.apply(json);
+        return new FieldTypes(types.type, types.scale, types.children, NullDefaults.in(json));
     }
 
     private static FieldTypes jsonSchema(@Nullable Object json, int depth) {

@@ -89,6 +89,17 @@ public final class Fields {
         return content != JsonBytes.NONE && json.bytes[content] == 'n';
     }
 
+    /** Returns true if a column is nullable and has a default, which Kafka Connect may write in place of NULL. */
+    public boolean hasDefaultForNull(List<String> path) {
+        return types.nullDefaults.containsKey(path);
+    }
+
+    /** Returns true if such a column has its default. */
+    public boolean mayStandForNull(List<String> path) {
+        Value fallback = types.nullDefaults.get(path);
+        return fallback != null && search(content, FieldTypes.NONE, path, 0, it -> it.matches(fallback));
+    }
+
     /** Returns the first value of a field, or {@link Value#MISSING}. */
     public Value get(Field field) {
         Value known = found.get(field.path());

@@ -30,18 +30,19 @@ public record SharedRecords(int partition, String json, int count, long bytes, L
     /** Once a response has this size, further records are sent without their decoded JSON. */
     private static final int MAX_DECODED_BYTES = 16 << 20;
 
-    /** Extracts the member's acquired records from whole batches. It decompresses them, so it must run on a worker. */
-    public static SharedRecords of(int partition, MemoryRecords batches, List<AcquiredRecords> acquired) {
-        return of(partition, batches, acquired, null);
-    }
-
     /**
-     * Extracts the member's acquired records from whole batches, and decodes them with their schemas.
+     * Extracts the member's acquired records from whole batches, and decodes them with their schemas. It decompresses them, so it
+     * must run on a worker.
      *
      * @param schemas the schemas to decode with; null to leave the records as they are stored
+     * @param isView whether the topic is a view, whose reserved records count as gaps
      */
     public static SharedRecords of(
-            int partition, MemoryRecords batches, List<AcquiredRecords> acquired, @Nullable TopicSchemas schemas) {
+            int partition,
+            MemoryRecords batches,
+            List<AcquiredRecords> acquired,
+            @Nullable TopicSchemas schemas,
+            boolean isView) {
         FramedRecord.Wrapper frames = new FramedRecord.Wrapper();
         FrameBytes out = new FrameBytes(256 + batches.sizeInBytes()).raw("[");
         Set<Long> found = new HashSet<>();
@@ -55,7 +56,7 @@ public record SharedRecords(int partition, String json, int count, long bytes, L
                 while (records.hasNext()) {
                     Record record = records.next();
                     int deliveries = deliveries(record.offset(), acquired);
-                    if (deliveries > 0 && !ViewKeys.isReserved(record.key())) {
+                    if (deliveries > 0 && !(isView && ViewKeys.isReserved(record.key()))) {
                         out.raw(found.isEmpty() ? "{\"deliveries\":" : ",{\"deliveries\":")
                                 .number(deliveries)
                                 .raw(",\"record\":");

@@ -80,6 +80,7 @@ public final class OnePartition implements MetadataView {
     public volatile Map<String, String> configs = Map.of();
     public volatile Lease lease = Lease.HELD;
     public volatile boolean isViewCurrent = true;
+    public volatile long storeConsistentFrom;
 
     /** The number of partitions, which all show the same log. */
     public volatile int copies = 1;
@@ -281,6 +282,7 @@ public final class OnePartition implements MetadataView {
                                 .toList(),
                         batch);
                 new StorePosition(1, end, logEpoch).addTo(batch);
+                StorePosition.putConsistentFrom(storeConsistentFrom, batch);
             }
             store.write(batch);
             return store.snapshot();

@@ -184,4 +184,17 @@ class ConnectionMemoryTest {
         assertThat(admitted).isBetween(1, 20);
         assertThat(ConnectionMemory.tryAssign(connect(), "bob")).isTrue();
     }
+
+    @Test
+    void aLoginIsChargedUntilItIsReplacedOrItsConnectionCloses() {
+        Link link = connect();
+        long anonymous = memory.stateBytes();
+        ConnectionMemory.chargeLogin(link, 5_000);
+        ConnectionMemory.chargeLogin(link, 3_000);
+        ConnectionMemory.readHandled(link, 0);
+        assertThat(memory.stateBytes()).isEqualTo(anonymous + 3_000);
+
+        link.finishAndReleaseAll();
+        assertThat(memory.stateBytes()).isZero();
+    }
 }

@@ -82,6 +82,19 @@ final class ViewTablesTest {
     }
 
     @Test
+    void aTableStartsAgainIfItsStoreWasRebuiltFromACompactedLog() {
+        Page page = new Page(TableQuery.ALL, Filters.parse("{\"json\":{\"n\":1}}"));
+        page.await("live [a]");
+        synchronized (view) {
+            // The table has missed no record, but the store cannot tell it which row the new one replaces.
+            view.append("a", "{\"n\":2}");
+            view.compact(0);
+            view.storeConsistentFrom = 2;
+        }
+        page.await("live []");
+    }
+
+    @Test
     void aTableIsPartialWhileItsViewIsNotCurrentOrItsLeaderHasNoProof() {
         view.isViewCurrent = false;
         Page page = new Page(TableQuery.ALL);

@@ -95,7 +95,7 @@ final class LiveReader implements KeepAliveConnection {
             HttpReplies.error(ctx, StreamReply.error(Status.BUSY, GatewayMemory.FULL));
             return;
         }
-        reserved.include(READ_BYTES);
+        reserved.include(READ_BYTES + Login.visitor(ctx).claims().heapBytes());
         streamMemory = reserved;
         shared.pingTimer().add(this);
         expiryTimer = ExpiryTimer.reset(expiryTimer, shared, Login.visitor(ctx), this);

@@ -180,6 +180,7 @@ final class RecordsResource {
             return;
         }
         View view = new View(Encoding.EVENTS, filter)
+                .forTopic(topic)
                 .decodedBy(decodes(parameters) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
         if (isTable) {
             TableSubscription.Params table = table(ctx, topic, choice, view);
@@ -239,6 +240,7 @@ final class RecordsResource {
                 ? null
                 : StreamMemory.tryOpen(ctx.request(), shared.context(), visitor.endUser());
         if (stream != null) {
+            stream.include(visitor.claims().heapBytes());
             GatewayMemory.Reservation subscription =
                     Delivery.tryReserve(shared.loop().memory(), visitor, view.filter(), partitions);
             if (subscription != null) {

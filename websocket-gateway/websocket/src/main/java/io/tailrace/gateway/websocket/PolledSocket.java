@@ -42,6 +42,7 @@ final class PolledSocket implements Transport, SendQueue.Client {
     private final Runnable onGone;
     private final SendQueue queue;
     private final GatewayMemory budget;
+    private final GatewayMemory.Reservation login;
     private GatewayMemory.Reservation memory;
     private FrameSocket.Listener listener = FrameSocket.Listener.NOBODY;
     private PollWriter writer;
@@ -68,6 +69,7 @@ final class PolledSocket implements Transport, SendQueue.Client {
         this.onGone = onGone;
         this.budget = GatewayMemory.of(context.owner());
         this.memory = budget.reserve(GatewayMemory.Use.CONNECTIONS, "", HEAP_BYTES);
+        this.login = budget.reserve(GatewayMemory.Use.CONNECTIONS, "", 0);
         this.writer = new PollWriter(budget, () -> {}, () -> {}, () -> false);
         this.queue = new SendQueue(budget, context.nettyEventLoop(), this);
     }
@@ -224,6 +226,11 @@ final class PolledSocket implements Transport, SendQueue.Client {
     }
 
     @Override
+    public void chargeLogin(int bytes) {
+        login.resize(bytes);
+    }
+
+    @Override
     public void pause() {
         isPaused = true;
     }
@@ -247,6 +254,7 @@ final class PolledSocket implements Transport, SendQueue.Client {
         closeStatus = OptionalInt.of(status);
         received = EMPTY;
         memory.close();
+        login.close();
         answerSend(true);
         answerPoll();
         // The caller may be the session itself.

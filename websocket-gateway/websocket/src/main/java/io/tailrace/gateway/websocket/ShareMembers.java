@@ -18,6 +18,7 @@ import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.ServerFrame;
 import io.tailrace.gateway.share.ShareSubscription;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,7 +92,8 @@ final class ShareMembers {
                 frame.group(),
                 frame.topic(),
                 () -> topic(frame.topic(), visitor),
-                TopicSchemas.shared(shared.registry(), found.topic(), visitor));
+                TopicSchemas.shared(shared.registry(), found.topic(), visitor),
+                ViewDefinition.isView(found.topic().configs()));
         ShareSubscription member = new ShareSubscription(
                 shared.loop().vertx(),
                 shared.loop().apis(),

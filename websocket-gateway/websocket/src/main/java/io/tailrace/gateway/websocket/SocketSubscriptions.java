@@ -158,8 +158,9 @@ final class SocketSubscriptions {
                 .orElse("");
         TopicSchemas schemas =
                 frame.decode().orElse(!binary) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null;
-        View view =
-                batches ? View.STORED : writer.view(filter).decodedBy(schemas).watched(topic.id());
+        View view = batches
+                ? View.STORED
+                : writer.view(filter).decodedBy(schemas).forTopic(topic).watched(topic.id());
         WebSocketOutlet outlet =
                 new WebSocketOutlet(writer, id, topic.id(), view, member, frame.compact(), () -> close(id));
         SubscriptionHost host = new SubscriptionHost(

@@ -450,6 +450,7 @@ final class WebSocketSession implements KeepAliveConnection, Connection, FrameSo
             drain(FULL_MS);
             return;
         }
+        socket.chargeLogin(visitor.claims().heapBytes());
         Optional<ClientFrame.Session> named = greeted ? Optional.empty() : hello.session();
         session = named.map(ClientFrame.Session::id).orElse(session);
         List<String> nodes = greeted ? List.of() : otherNodes().seenFrom(dialled);
