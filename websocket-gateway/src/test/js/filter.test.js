@@ -77,6 +77,7 @@ test('fields of Avro are found by its schema, and one that does not fit is named
     return fits(record(avro));
   };
   assert.deepEqual(['json.order:42', 'json.order>42', 'json.order!=41', 'json.skus.*:b', 'json.skus.0:b', '42', 'json.nothing!=1'].map((it) => finds(it)), [true, false, true, true, false, true, false]);
+  assert.deepEqual(['json.order:"42"', 'json.order!="42"'].map((it) => finds(it)), [false, false]);
   assert.match(finds('json.order:42', '"double"'), /no Avro/);
 });
 

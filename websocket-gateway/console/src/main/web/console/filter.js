@@ -181,7 +181,10 @@ function holds(comparison, it, other) {
   if (comparison === 'prefix') return typeof it === 'string' && it.startsWith(other);
   const order = compare(it, other);
   const isEqual = isDigits(it) && isDigits(other) ? it === other : order === 0;
-  return { eq: isEqual, ne: !isEqual, lt: order < 0, le: order <= 0, gt: order > 0, ge: order >= 0 }[comparison];
+  // A number equals only a string that is too long for a double.
+  const strings = [it, other].filter((one) => typeof one === 'string');
+  const typesDiffer = strings.length === 1 && strings[0].length <= 15;
+  return { eq: isEqual && !typesDiffer, ne: !isEqual, lt: order < 0, le: order <= 0, gt: order > 0, ge: order >= 0 }[comparison];
 }
 
 function isDigits(it) {

@@ -33,7 +33,7 @@ public record Filter(
     /** The entries of an operand in an index of filters. */
     private static final long INDEXED_BYTES = 200;
 
-    /** The state from which a subscription is warned of a field's type. */
+    /** The heap of a subscription's {@code TypeWatch}. */
     private static final long WATCH_BYTES = 200;
 
     public Filter {
@@ -78,7 +78,7 @@ public record Filter(
                 boolean holds =
                         switch (comparison) {
                             case EQ -> value.matches(operand);
-                            case NE -> !value.matches(operand);
+                            case NE -> value.differsFrom(operand);
                             case LT -> value.compareWith(operand) == -1;
                             case LE -> isAtMost(value.compareWith(operand));
                             case GT -> value.compareWith(operand) > 0;

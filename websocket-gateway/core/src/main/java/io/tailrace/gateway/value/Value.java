@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The value of a field, or an operand. Immutable.
  *
  * <p>Filters use {@link #matches} and {@link #compareWith}, which leave different types unordered. Sorting uses
- * {@link #compareTo}, which is total. Both take a string of digits for a number, because pages and schema decoders have
+ * {@link #compareTo}, which is total. Both order a string of digits as a number, because pages and schema decoders have
  * no other form for a number that a double would round.
  */
 public final class Value implements Comparable<Value> {
@@ -120,7 +120,7 @@ public final class Value implements Comparable<Value> {
         return new Value(Kind.NUMBER, false, literal, exact, mayRound ? throughDouble(exact) : exact, null, null);
     }
 
-    /** Returns a decimal whose digits all count. */
+    /** Returns a number that is never rounded to a double for a comparison. */
     static Value decimal(BigDecimal exact) {
         return new Value(Kind.NUMBER, false, exact.toPlainString(), exact, exact, null, null);
     }
@@ -153,8 +153,27 @@ public final class Value implements Comparable<Value> {
         return exact;
     }
 
-    /** Two strings of digits match only as texts, because "1.1" and "1.10" may be versions. */
+    /** Implements the test {@code eq}. The number 1 does not match the string "1". */
     public boolean matches(Value operand) {
+        return !isNumberAndShortString(operand) && isEquivalent(operand);
+    }
+
+    /** Implements the test {@code ne}. It fails for 1 and "1" too, so an operand of the wrong type still excludes its rows. */
+    public boolean differsFrom(Value operand) {
+        return !isEquivalent(operand);
+    }
+
+    /** A longer string may equal a number, because pages receive numbers of that length as strings. */
+    private boolean isNumberAndShortString(Value operand) {
+        return kind == Kind.NUMBER
+                && operand.kind == Kind.NUMBER
+                && stored == null
+                && isString != operand.isString
+                && (isString ? text : operand.text).length() <= DOUBLE_DIGITS;
+    }
+
+    /** Two strings of digits are compared as strings, because "1.1" and "1.10" may be version numbers. */
+    private boolean isEquivalent(Value operand) {
         if (stored != null
                 && stored.isString
                 && operand.isString
@@ -190,8 +209,8 @@ public final class Value implements Comparable<Value> {
     }
 
     /**
-     * Returns true for digits such as a postcode or "20270105", of which filters select ranges by their first places. A
-     * page can name such a short number as a number.
+     * Returns true for a short string of digits, such as a postcode or "20270105". Two of these are ordered as strings, so
+     * that the range from "8" to "9" contains "81000".
      */
     private boolean mayBeCode() {
         return isString && text.length() <= DOUBLE_DIGITS && text.indexOf('.') < 0 && !text.startsWith("-");
@@ -199,6 +218,9 @@ public final class Value implements Comparable<Value> {
 
     /** Returns false if the operand's type alone rules out a match. */
     public boolean isComparableWith(Value operand) {
+        if (isNumberAndShortString(operand)) {
+            return false;
+        }
         return kind == operand.kind
                 || operand.isNull()
                 || compareWith(operand) != UNORDERED
@@ -240,7 +262,7 @@ public final class Value implements Comparable<Value> {
     }
 
     /**
-     * Returns bytes whose unsigned order is that of {@link #compareTo}; null for null and for what is no scalar. One
+     * Returns bytes whose unsigned order is that of {@link #compareTo}; null for JSON null and non-scalar values. One
      * key can be the prefix of another.
      */
     @SuppressWarnings("EnumOrdinal") // the kinds are declared in this order

@@ -48,6 +48,11 @@ final class FieldFiltersTest {
             5                           | {'lt':'1541815603606036481'} | true
             '99007199254740993'         | {'lt':'1541815603606036481'} | true
             1                           | {'ne':'1'}                   | false
+            2                           | {'ne':'1'}                   | true
+            1                           | '1'                          | false
+            '1'                         | 1                            | false
+            '19.90'                     | 19.9                         | false
+            '1541815603606036481'       | 1541815603606036481          | true
             '81000'                     | {'ge':'8','lt':'9'}          | true
             '20270105'                  | {'lt':'2028'}                | true
             '9'                         | {'lt':10}                    | true
@@ -82,6 +87,7 @@ final class FieldFiltersTest {
             textBlock =
                     """
             'after.amount':19.9                        | true
+            'after.amount':'19.90'                     | true
             'after.amount':{'gt':100}                  | false
             'payload.after.amount':{'gt':'7'}          | true
             'payload.after.amount':'B8Y='              | true
@@ -140,6 +146,14 @@ final class FieldFiltersTest {
         second.shows(record("k", "{'due':'2027-01-06'}"));
         second.shows(record("k", "{'due':20823}"));
         assertThat(second.typeWarning()).isNull();
+    }
+
+    @Test
+    void warnsOfANumberThatIsComparedWithAString() {
+        View view = view("{'json':{'tenant':'1'}}").watched();
+
+        assertThat(view.shows(record("k", "{'tenant':1}"))).isFalse();
+        assertThat(view.typeWarning()).contains("json.tenant eq", "a number");
     }
 
     @Test

@@ -46,7 +46,7 @@ final class ViewTableModelTest {
             "{'s':'a'}", row -> row.s.equals("a"),
             "{'n':1}", row -> Objects.equals(row.n, 1),
             "{'n':null}", row -> row.n == null,
-            "{'n':'2','s':'ab'}", row -> Objects.equals(row.n, 2) && row.s.equals("ab"),
+            "{'n':2,'s':'ab'}", row -> Objects.equals(row.n, 2) && row.s.equals("ab"),
             "{'s':{'in':['a','']}}", row -> !row.s.equals("ab"),
             "{'n':{'ge':0}}", row -> row.n != null && row.n >= 0));
 
@@ -184,7 +184,7 @@ final class ViewTableModelTest {
         view.index("n");
         maintain(1);
         view.append("1/a", "{\"n\":1.00000000000000000001}");
-        view.append("1/b", "{\"n\":\"1\"}");
+        view.append("1/b", "{\"n\":\"1.000000000000000\"}");
         view.settle();
 
         assertThat(open(new Query(prefixes("1/"), "{'n':1}", "", 0, true)).total)
