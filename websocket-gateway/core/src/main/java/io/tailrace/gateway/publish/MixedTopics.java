@@ -8,6 +8,8 @@ import io.tailrace.gateway.lookup.LookupCall.FindStrays;
 import io.tailrace.gateway.lookup.LookupCall.Strays;
 import io.tailrace.gateway.lookup.Lookups;
 import io.tailrace.gateway.lookup.Partitioning;
+import io.tailrace.gateway.publish.KeyPlacement.CopyRemainsException;
+import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.log.LogConfig;
 import io.tailrace.protocol.time.SteadyClock;
 import io.vertx.core.CompositeFuture;
@@ -32,16 +34,16 @@ import org.slf4j.LoggerFactory;
  * Knows which compacted topics are <i>mixed</i>: they have {@linkplain FindStrays strays}, because of another partitioner or
  * of added partitions. Only writes to those must look up their keys. A topic stays mixed until it grows or the nodes restart.
  *
- * <p>Thread-safe. Futures complete on the caller's context, and never fail.
+ * <p>Thread-safe. Futures complete on the caller's context.
  */
 public final class MixedTopics {
 
     private static final Logger LOG = LoggerFactory.getLogger(MixedTopics.class);
 
-    /** How long the write of a value trusts a survey. At worst it adds a copy of its key, which hides the other. */
+    /** How long the result of a survey is cached for values. With a stale result, a write at worst adds a newer copy of its key. */
     private static final long WRITE_TRUST_MS = 250;
 
-    /** Writes wait this long for a survey, and after that for none during {@link #SILENCE_MS}. */
+    /** The timeout of a survey. After a timeout, writes use the last result for {@link #SILENCE_MS}. */
     private static final long TIMEOUT_MS = 5_000;
 
     private static final long SILENCE_MS = 30_000;
@@ -77,30 +79,36 @@ public final class MixedTopics {
     }
 
     /**
-     * The future is already complete while values keep coming, because the next survey runs ahead of them. A deletion
-     * waits for a survey that begins after it, as it must not miss a copy.
+     * Returns how the topic is partitioned. Frequent writes do not wait, because the result is refreshed early. A deletion
+     * waits for a survey that begins after it, as it must not miss a copy. It fails with
+     * {@link CopyRemainsException} while no leader has ever responded.
      */
     Future<Partitioning> partitioning(TopicImage topic, boolean isForDeletion) {
         int count = topic.partitions().size();
         Survey survey = surveys.compute(
                 topic.id(),
                 (id, known) -> known != null && known.checkedUntil.length >= count ? known : new Survey(count));
-        return survey.ask(topic, isForDeletion);
+        Future<Partitioning> result = survey.ask(topic, isForDeletion);
+        return isForDeletion ? result.compose(done -> survey.requireResponse()) : result;
     }
 
-    /** Asks the leaders of one topic. */
+    /** Asks a topic's leaders whether they have records outside the partitions that murmur2 chooses, and caches the result. */
     private final class Survey {
         private final long[] checkedUntil;
         private final List<Promise<Partitioning>> waiting = new ArrayList<>();
         private final List<Promise<Partitioning>> waitingForNext = new ArrayList<>();
 
-        /** Lies in the future while the leaders count as silent. */
+        /** When the last survey ended. After a timeout, it is {@link #SILENCE_MS} later. */
         private long answeredMs = SteadyClock.nowMs() - SILENCE_MS;
 
         /** The first survey waits a little for all partitions, because pages resend their records just when leaders change. */
         private int retriesLeft = KeyPlacement.ATTEMPTS;
 
         private final BitSet seen = new BitSet();
+
+        /** False while nodes of 0.6.0 prevent the requests. */
+        private volatile boolean asksLeaders;
+
         private boolean isRunning;
         private Partitioning partitioning = Partitioning.EMPTY;
 
@@ -110,7 +118,7 @@ public final class MixedTopics {
 
         synchronized Future<Partitioning> ask(TopicImage topic, boolean isForDeletion) {
             long ageMs = SteadyClock.nowMs() - answeredMs;
-            if (partitioning.isFinal() || ageMs < 0) {
+            if (partitioning.isFinal() || (ageMs < 0 && !(isForDeletion && seen.isEmpty()))) {
                 return Future.succeededFuture(partitioning);
             }
             boolean needsNew = isForDeletion && !partitioning.hasStrays();
@@ -125,6 +133,14 @@ public final class MixedTopics {
             return queue.getLast().future();
         }
 
+        /** Without any response, "no strays" is only the default, and a tombstone could miss its key. */
+        synchronized Future<Partitioning> requireResponse() {
+            return asksLeaders && seen.isEmpty() && !partitioning.hasStrays()
+                    ? Future.failedFuture(
+                            new CopyRemainsException(0, ErrorCode.UNAVAILABLE, "no leader of the topic has responded"))
+                    : Future.succeededFuture(partitioning);
+        }
+
         private synchronized void begin(TopicImage topic) {
             isRunning = true;
             vertx.runOnContext(
@@ -132,8 +148,9 @@ public final class MixedTopics {
         }
 
         private void run(TopicImage topic) {
-            // A client may resend its record at any node, so none follows keys before all can.
-            if (!ReleaseLevel.isReachedByAll(ReleaseLevel.V0_7, metadata.image())) {
+            // A client may resend its record at any node, so all nodes must choose partitions in the same way.
+            asksLeaders = ReleaseLevel.isReachedByAll(ReleaseLevel.V0_7, metadata.image());
+            if (!asksLeaders) {
                 end(topic, true);
                 return;
             }

@@ -85,6 +85,9 @@ public final class OnePartition implements MetadataView {
     /** The number of partitions, which all show the same log. */
     public volatile int copies = 1;
 
+    /** The brokers register no release level, so only a single one counts as upgraded. */
+    public volatile int brokerCount = 3;
+
     /** The lowest offset at which a read has begun. */
     final AtomicLong lowestRead = new AtomicLong();
 
@@ -182,7 +185,7 @@ public final class OnePartition implements MetadataView {
                         0))
                 .toList();
         SortedMap<Integer, BrokerImage> brokers = new TreeMap<>();
-        for (int id = 1; id <= 3; id++) {
+        for (int id = 1; id <= brokerCount; id++) {
             brokers.put(id, new BrokerImage(id, 1, Uuid.ONE_UUID, List.of(), Optional.empty(), false, false));
         }
         return new ClusterImage(
