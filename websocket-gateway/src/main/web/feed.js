@@ -33,8 +33,8 @@ export function follow(client, topic, { onEvent, onGap, onUnreadable, restore, j
   return Object.assign(leave, {
     loadOlder: async (count) => shared.feed?.loadOlder?.(count),
     retry: () => shared.restart(),
-    until: (test, how) => shared.feed?.until((records) => test(selection.of({ ...START, records }).records), how) ?? noTable(),
-    save: () => shared.feed?.save(),
+    until: (test, how) => shared.feed?.until?.((records) => test(selection.of({ ...START, records }).records), how) ?? noTable(),
+    save: () => shared.feed?.save?.(),
   });
 }
 

@@ -94,12 +94,22 @@ for (const options of [{ filter: { json: { status: 'open' } } }, { filter: { hea
 
 test('a table of keys that exceeds the node is built in the page', async (t) => {
   const node = scripted(t);
+  t.mock.method(console, 'warn', () => {});
   const { table } = await opened(node, { filter: { keyPrefix: 'a' } });
-  node.say({ type: 'err', code: 'limit' });
+  node.say({ type: 'err', code: 'limit', text: 'it does not fit; create a view' });
   assert.equal((await node.opening(2)).mode, 'latest-per-key');
   node.say({ type: 'subbed', positions: {} });
   node.say({ type: 'data', partition: 0, bytes: 1, records: ['1', 'null', '{"schema":null,"payload":null}'].map((value, i) => ({ key: `a${i}`, value })) });
   assert.deepEqual([text(table.rows), table.state, table.partial], ['a0=1', 'live', false]);
+  assert.match(table.warnings[0].text, /whole history.*create a view/);
+});
+
+test('a page can store its own payload in a record', async (t) => {
+  const node = scripted(t);
+  const { table } = await opened(node);
+  node.say(rowsFrame({}, { rows: [{ key: 'a', value: '1' }, { key: 'b', value: '{"schema":null,"payload":1}', payload: '1' }] }));
+  for (const row of table.rows) row.payload = 'own';
+  assert.deepEqual(table.rows.map((it) => it.payload), ['own', 'own']);
 });
 
 test('a window has the order, the total and the warnings of the node', async (t) => {

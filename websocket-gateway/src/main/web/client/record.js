@@ -52,9 +52,14 @@ export class Received {
     return parsePart(this, 'value', isInexact) ?? this.json;
   }
 
-  /** Applies unless the node has sent a payload. */
+  /** If the node has sent a payload, an own property hides this getter. */
   get payload() {
     return withoutEnvelope(this.json);
+  }
+
+  /** Pages that were written for 0.6.0 may use this common name for their own data. */
+  set payload(value) {
+    defineOwn(this, 'payload', value);
   }
 
   get keyPayload() {
@@ -63,7 +68,7 @@ export class Received {
 }
 
 function defineOwn(record, name, value) {
-  Object.defineProperty(record, name, { value, enumerable: true, configurable: true });
+  Object.defineProperty(record, name, { value, writable: name === 'payload', enumerable: true, configurable: true });
 }
 
 /** Returns a record as a frame has it. @param {Received} record */

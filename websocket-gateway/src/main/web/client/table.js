@@ -49,7 +49,8 @@ export class Table extends Reader {
   #token;
   /** Set while the page builds the table itself. @type {LogTable | undefined} */
   #log;
-  #exceedsNode = false;
+  /** Set if the node has refused the table for its size. @type {{ code: string, text: string } | undefined} */
+  #sizeWarning;
   /** True if the node has responded to the last opening frame. */
   #isOpen = false;
   #isLoaded = false;
@@ -151,7 +152,7 @@ export class Table extends Reader {
     }
   }
 
-  /** The rows stay hidden until the token names their user, or else until the node has resumed them. */
+  /** Shows saved rows at once if the login token names the user who saved them. Otherwise they stay hidden until the node confirms the user. */
   #restore(saved) {
     const { login } = this.#link;
     const { welcomed, claimed } = (this.#user = saved.user);
@@ -176,7 +177,7 @@ export class Table extends Reader {
     return super.next();
   }
 
-  /** A function has no other way to learn of the last state. */
+  /** A plain listener has no callbacks for errors and the end, so it is called once more and can read `state`. */
   observerOf(listener) {
     const error = (failure) => {
       console.error(`tailrace: the table of ${this.#topic}: ${failure.message}`);
@@ -264,15 +265,15 @@ export class Table extends Reader {
   }
 
   onLost() {
-    this.#exceedsNode = false;
+    this.#sizeWarning = undefined;
     this.#setState('reconnecting');
     this.deliver();
     super.onLost();
   }
 
-  /** Returns true if the table opens again after this error. @param {{ code: string }} error */
-  recoversFrom({ code }) {
-    if (code === 'limit' && !this.#log && !this.needs) this.#exceedsNode = true;
+  /** Returns true if the table opens again after this error. @param {{ code: string, text: string }} error */
+  recoversFrom({ code, text }) {
+    if (code === 'limit' && !this.#log && !this.needs) this.#sizeWarning = { code: 'memory', text: `the page loads the topic's whole history, because ${text}` };
     else if (code === 'not-authorized' && this.#isOpen) this.discard(); // the new token may still open some keys
     else return false;
     this.#setLoading();
@@ -290,7 +291,7 @@ export class Table extends Reader {
     this.#isOpen = false;
     this.#endMove();
     if (this.hasMoved) this.#moveTimer = setTimeout(() => this.#onSlowMove(), MOVED_TABLE_MS);
-    this.#log = this.#link.has('table') && !this.#exceedsNode ? undefined : new LogTable();
+    this.#log = this.#link.has('table') && !this.#sizeWarning ? undefined : new LogTable();
     if (this.#log) return { ...frame, from: 'earliest', mode: this.#options.everyMs ? 'sample' : 'latest-per-key' };
     const { orderBy, limit, total } = this.#options;
     return { ...frame, type: 'table', token: this.#token, ...(this.#link.has('queries') && { orderBy, limit, total, tokenSuffix: true }) };
@@ -301,7 +302,7 @@ export class Table extends Reader {
     const opens = !this.#isOpen;
     this.#isOpen = true;
     this.#user = this.#link.login.user;
-    if (frame.warnings || (opens && this.warnings.length > 0)) this.#warn(frame.warnings ?? []);
+    if (frame.warnings || opens) this.#warn(frame.warnings ?? (this.#sizeWarning ? [this.#sizeWarning] : []));
     this.#apply(this.#log?.translate(frame) ?? frame);
     if (frame.type === 'rows') this.#window.use(frame.rows.length + frame.removed.length, frame.bytes);
     if (frame.type === 'data') this.#window.use(frame.records.length, frame.bytes);

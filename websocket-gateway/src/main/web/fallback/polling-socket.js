@@ -20,7 +20,7 @@ const MAX_BATCH_CHARS = 256 << 10;
 /** The statuses with which proxies and firewalls reject a request for its size or content. */
 const REJECTIONS = [400, 403, 406, 413];
 
-/** The frames whose rejection fails only their own call. Without any other, the connection cannot continue. */
+/** If a proxy rejects one of these frames, only its call fails. The rejection of any other frame closes the connection. */
 const CALLS = ['pub', 'sub', 'table', 'share', 'watch'];
 
 /** A frame fails once its request has broken this many connections in a row. */
@@ -59,7 +59,7 @@ export async function openPolling(url, signal) {
 }
 
 /**
- * Says goodbye. If that fails, the node closes the connection after a timeout.
+ * Asks the node to close the connection. If that fails, the node closes the connection after a timeout.
  *
  * @param {string} url
  * @param {Opened} opened
