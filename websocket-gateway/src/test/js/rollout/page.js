@@ -76,7 +76,8 @@ export class Page {
     inBackground(`the room of ${name}`, async () => {
       while (!(await this.#presence.next()).done);
     });
-    if (index % 20 === 4) inBackground(`the table of ${name}`, () => this.#readTable());
+    // One table also tests a field, which nodes serve in another way.
+    if (index % 20 === 4) inBackground(`the table of ${name}`, () => this.#readTable(index === 24 ? { number: { gt: 0 } } : undefined));
   }
 
   write() {
@@ -111,10 +112,11 @@ export class Page {
     }
   }
 
-  async #readTable() {
-    this.#table = this.#client.table('inbox', { filter: { key: this.#name } });
+  async #readTable(json) {
+    this.#table = this.#client.table('inbox', { filter: { key: this.#name, json } });
     for (let last = 0; !(await this.#table.next()).done; last = this.#row()) {
-      if (this.#row() < last) disruption('rows that went back', `${this.#name} from ${last} to ${this.#row()}`);
+      if (this.#row() < last) problems.push(`the row of ${this.#name} went back from ${last} to ${this.#row()}`);
+      count('table updates');
     }
   }
 
