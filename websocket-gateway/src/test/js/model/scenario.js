@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ARCHIVE_TOPICS, searches, smallTables, watch } from './archive.js';
 import { Page } from './page.js';
 import { FORMATS, PARTITIONERS } from './producers.js';
-import { contents, currentRows } from './views.js';
+import { contents, currentRows, hasTie } from './views.js';
 
 const ROUNDS = 3;
 /** Each round in a cluster restarts two nodes. */
@@ -248,6 +248,7 @@ export class Scenario {
     await eventually(async () => {
       await this.#awaitLive(page);
       const logs = await this.#visibleLogs();
+      this.#checkPartial(page, logs);
       for (const { view, shown } of page.feeds) this.#compare(view, shown, logs);
       if (returnsToSettledLog) this.#compareFirstLive(page, logs);
       await this.#compareGet(logs.orders);
@@ -262,6 +263,7 @@ export class Scenario {
       await this.#awaitLive(page);
       await eventually(async () => {
         const logs = await this.#visibleLogs();
+        this.#checkPartial(page, logs);
         for (const { view, shown } of page.feeds) this.#compare(view, shown, logs);
         this.#compareFirstLive(page, logs);
       }, 200);
@@ -306,13 +308,16 @@ export class Scenario {
     }
   }
 
+  #checkPartial(page, logs) {
+    for (const { view, shown } of page.feeds) assert.ok(!shown.partial || hasTie(logs[view.topic]), `${view.name} stays partial`);
+  }
+
   #awaitLive(page) {
     return eventually(() => {
       for (const feed of page.feeds) {
         if (feed.view.topic === 'orders' && feed.shown.state === 'failed' && this.#expectedErrors.has(feed.shown.error.code)) page.mount(feed);
       }
       for (const { view, shown } of page.feeds) assert.equal(shown.state, 'live', `${view.name} stays ${shown.state}: ${shown.error?.message}`);
-      for (const { view, shown } of page.feeds) assert.ok(!shown.partial, `${view.name} stays partial`);
     });
   }
 

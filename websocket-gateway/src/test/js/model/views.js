@@ -13,6 +13,13 @@ export function currentRows(log) {
   return [...new Map(oldestFirst.map((it) => [it.key, it])).values()].filter((it) => it.value !== null);
 }
 
+/** Returns true if a key's newest timestamp belongs to different values in two partitions. A table may then stay partial. */
+export function hasTie(log) {
+  const last = [...new Map(log.map((it) => [`${it.partition} ${it.key}`, it])).values()];
+  const newest = last.filter((it) => !last.some((other) => other.key === it.key && other.timestamp > it.timestamp));
+  return newest.some((it) => newest.some((other) => other.key === it.key && other.value !== it.value));
+}
+
 const rowsWhere = (matches) => (log) => currentRows(log).filter((it) => decode(it.value) !== null && matches(decode(it.value), it.key));
 const sorted = (rows, compare) => (log) => rows(log).sort((a, b) => compare(decode(a.value), decode(b.value)) || (a.key < b.key ? -1 : 1));
 const allRows = rowsWhere(() => true);

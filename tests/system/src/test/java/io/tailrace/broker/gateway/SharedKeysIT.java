@@ -121,14 +121,18 @@ final class SharedKeysIT {
     }
 
     @Test
-    void theStatusNamesATopicUntilItsCopiesAreDeleted() throws Exception {
+    void answersWithTheTimestampsOfTheirRequestsAreReportedUntilTheKeysAreDeleted() throws Exception {
         broker.topic("answered", PARTITIONS, "cleanup.policy", "compact");
         publish("http", "answered", "'requested'");
-        for (String key : KEYS) {
-            put("answered", crc32(key), key, "confirmed");
-        }
+        var requests = broker.readAll("answered", PARTITIONS);
+        broker.produce(KEYS.size(), i -> {
+            var request = requests.get(i);
+            return new ProducerRecord<>(
+                    "answered", crc32(request.key()), request.timestamp(), request.key(), "confirmed");
+        });
         String status = "http://127.0.0.1:" + broker.httpPort() + "/v1/admin/status";
         try (TableClient table = new TableClient(socket(""), "'topic':'answered'")) {
+            table.awaitState("partial");
             table.awaitWarning("keys-split");
             await().atMost(Duration.ofSeconds(50))
                     .untilAsserted(() ->

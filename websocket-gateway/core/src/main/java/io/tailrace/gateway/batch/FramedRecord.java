@@ -24,7 +24,7 @@ public final class FramedRecord implements Record {
     private final Map<TopicSchemas, RecordDecoder> decoders;
     private @Nullable Reading readings;
 
-    /** The record as clients with some schemas see it. A topic has at most three kinds of them. */
+    /** The decoded record for one level of access to schemas. These form a list of at most three: none, the topic's, and all. */
     private final class Reading {
         final @Nullable TopicSchemas schemas;
         final @Nullable Reading next;

@@ -33,7 +33,7 @@ public record KeyForms(TopicSchemas schemas, ByteBuffer json) {
         return needsSamples() || schemas.numberFormat(true) != NumberFormat.NONE;
     }
 
-    /** Only other keys of the topic reveal an envelope, the spaces in an object, and a schema in a header. */
+    /** Returns true if stored keys must be sampled, to learn their envelope, their white space or their schema header. */
     public boolean needsSamples() {
         return startsWith('{') || !versions().isEmpty();
     }

@@ -48,7 +48,7 @@ public final class RecordDecoder {
     private record Resolved(
             boolean isOwn, boolean isAllowed, @Nullable ParsedSchema parsed, String problem, FieldTypes types) {}
 
-    /** An entry is smaller than the text of its schema, and leaves with it. */
+    /** Caches the logical types of each schema. An entry is smaller than its schema, and is collected with it. */
     private static final Map<StoredSchema, FieldTypes> TYPES = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final TopicSchemas schemas;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Notices that a filter matches nothing because a field has another type than its operand. It examines only the first
- * records, and one of a suitable type clears a test. Thread-safe.
+ * records, and never warns of a test for which one of them had a suitable type. Thread-safe.
  */
 final class TypeWatch {
 
@@ -32,7 +32,7 @@ final class TypeWatch {
     /** For each test, the unsuitable type that its field had; null if it had none, or the test is cleared. */
     private final @Nullable String[] types;
 
-    /** Has a bit for each test. */
+    /** Bit i is set once a record has had a suitable type for test i. */
     private int cleared;
 
     private volatile int recordsLeft = MAX_RECORDS;

@@ -2,16 +2,16 @@
 package io.tailrace.gateway.lookup;
 
 /**
- * What the places of some records tell about the producers of their topic. Records may be added in any order, and repeatedly.
+ * The partitioners that may have written some records of a topic. Records may be added in any order, and repeatedly.
  *
- * @param partitioners the set of {@link Partitioner}s that explain all places
+ * @param partitioners the set of {@link Partitioner}s that would choose the actual partition of every record
  * @param keyBits has one bit for each key, chosen by its hash, so it tells a lower bound of their number
  */
 public record Partitioning(int partitioners, long keyBits) {
 
     public static final Partitioning EMPTY = new Partitioning(Partitioner.ALL, 0);
 
-    /** A partitioner counts if it would explain that many keys by chance in at most one of this many topics. */
+    /** A partitioner is trusted once the probability that it matches all keys by chance is at most one in this number. */
     private static final double MIN_ODDS = 1_000;
 
     Partitioning with(byte[] key, int partition, int partitionCount) {

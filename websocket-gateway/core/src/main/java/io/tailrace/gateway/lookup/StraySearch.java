@@ -40,7 +40,7 @@ final class StraySearch {
 
     private static final int NEWEST_OFFSETS = 256;
 
-    /** The background reads this much between two pauses. */
+    /** The background scan reads this much between two pauses. */
     private static final long STEP_BYTES = 4 << 20;
 
     private static final long PAUSE_MS = 100;
@@ -54,7 +54,7 @@ final class StraySearch {
     private final Turns turns;
     private final Map<Uuid, Search> searches = new HashMap<>();
 
-    /** The partitions that wait for the background. It runs whenever this is not empty. */
+    /** The partitions that wait for the background scan, which runs whenever this is not empty. */
     private final SequencedSet<Cursor> behind = new LinkedHashSet<>();
 
     private static final class Search {

@@ -110,7 +110,7 @@ public record ValueFilter(Mode mode, List<Filter.HeaderTest> headers, List<Field
                 if (!view.examinesTypes()) {
                     return view.shows(record);
                 }
-                // The receiver needs the values that raise a warning of types, and the one that clears it.
+                // The gateway derives its own type warning, so send the values that cause or clear one.
                 boolean hadWarning = view.typeWarning() != null;
                 return view.shows(record) || hadWarning || view.typeWarning() != null;
             } catch (RuntimeException schemaUnknown) {

@@ -40,7 +40,7 @@ public final class KeyPlacement {
     /** The number of keys that are looked up together. */
     private static final int MAX_KEYS = 256;
 
-    /** Together they outlast a change of leader. */
+    /** These attempts, {@link #RETRY_MS} apart, take longer than a change of leader. */
     static final int ATTEMPTS = 12;
 
     static final long RETRY_MS = 250;
@@ -219,7 +219,7 @@ public final class KeyPlacement {
                             ErrorCode.UNAVAILABLE,
                             "it is unavailable, or its keys are still being indexed"));
                 } else if (deletion != null) {
-                    // With the timestamp of the copy that it replaces, a tombstone hides no more than that did.
+                    // Each tombstone takes the timestamp of its copy, so that it cannot hide a newer record.
                     copies.of(key).stream()
                             .filter(it -> !it.isTombstone() && it.partition() != chosen)
                             .forEach(it -> tombstones.add(in(deletion, it.partition(), it.timestampMs())));

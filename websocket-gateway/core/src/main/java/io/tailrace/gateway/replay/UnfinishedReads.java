@@ -58,7 +58,7 @@ final class UnfinishedReads {
     private final MemoryAccount memory;
     private final Later later;
 
-    /** By numbers, so that a timer does not keep a finished read in memory. */
+    /** The reads have numbers, to which their expiry timers refer. So a timer does not keep a finished read in memory. */
     private final Map<PartitionKey, Map<Long, Rest>> partitions = new HashMap<>();
 
     private long lastNumber;

@@ -79,7 +79,7 @@ public final class SubscriptionHost implements TailMember, Delivery {
     private boolean opened;
     private boolean left;
 
-    /** True once the client has had a record or a warning, so that it need not wonder why nothing comes. */
+    /** True once the client has received a record or a type warning. No such warning is sent after that. */
     private boolean isExplained;
 
     /** The partitions that the client has chosen, and the topic's number of partitions when they were last resolved. */

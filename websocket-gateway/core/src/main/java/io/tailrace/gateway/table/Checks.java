@@ -11,7 +11,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a filtered table whose rows a forgotten version may hide. Each partition loads them again, in the order of
+ * The keys that a filtered table must look up again, because it may have dropped a newer record of theirs from another
+ * partition. Each partition runs these <i>checks</i> in the order of
  * their numbers. Until all have, the new versions of such a key are withheld from readers.
  *
  * <p>The table forgets nothing of a key that has a value or a check. So one check lasts for as long as the row matches.
@@ -26,7 +27,7 @@ final class Checks {
     private long last;
     private long begunUpTo;
 
-    /** The last check of a key whose row readers may have had. */
+    /** The number of the newest check that withholds a row which readers may already have received. */
     private long lastOfShownRow;
 
     Checks(Rows rows, KeyRanges ranges, Pruning pruning) {

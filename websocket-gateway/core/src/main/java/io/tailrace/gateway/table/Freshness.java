@@ -108,7 +108,7 @@ final class Freshness {
         isTruncated &= !hasSucceeded;
     }
 
-    /** Returns true if the table has thereby caught up with a check. */
+    /** Advances the position. Returns true if it has reached the end offset that a check reported. */
     boolean moveTo(long offset, long nowMs) {
         if (offset > position) {
             position = offset;

@@ -174,7 +174,7 @@ final class Matches {
         return !isPassing;
     }
 
-    /** A test of equality may wait for a row of its type, so a mismatch is only a warning. One row usually settles it. */
+    /** Compares the types of the first rows with the operands. A mismatch is only a warning, because a later row may match. */
     private void examineTypes(View watched) {
         try {
             scan(null, version -> {
@@ -194,7 +194,7 @@ final class Matches {
         return isMistyped;
     }
 
-    /** Takes one turn of the pass. */
+    /** Continues the pass for at most this many keys. */
     void advance(int maxKeys) {
         if (scan(passedKey, maxKeys, this::visit) == null || (!needsAllRows() && types == null)) {
             String mismatch = types == null ? null : types.failure();

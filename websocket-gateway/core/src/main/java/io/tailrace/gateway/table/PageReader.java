@@ -64,7 +64,7 @@ public abstract class PageReader {
         return request.get();
     }
 
-    /** Tells a client that takes its rows for live that they may be old. */
+    /** Answers a waiting request with the state "partial", if the client's last state was "live". */
     final void reportPartial() {
         Request asked = request.get();
         if (asked != null && asked.cursor instanceof Cursor.Round at && !at.isPartial()) {

@@ -34,7 +34,7 @@ import org.slf4j.event.Level;
 
 /**
  * Applies the reads of a partition's tail to a table. Like a subscription, it reads on its own while the tail does not
- * continue at its position or lacks its keys. Only those reads bring errors. Belongs to its {@link TableLane}.
+ * continue at its position or lacks its keys. It learns of errors only from its own reads. Belongs to its {@link TableLane}.
  */
 final class PartitionFollower {
 
@@ -159,7 +159,7 @@ final class PartitionFollower {
         step();
     }
 
-    /** Returns true while the tail owes records or progress. The follower reads on its own if that takes too long. */
+    /** Returns true while the tail has not reached the last known end offset. The follower reads on its own if that takes too long. */
     boolean awaitTail(long nowMs) {
         if (mustRead || !freshness.isBehind()) {
             return false;
@@ -176,7 +176,8 @@ final class PartitionFollower {
         if (!hasBegun || host.isClosed()) {
             return;
         }
-        // An idle partition has no read that would bring the new keys. After a sync, no read without them is likely.
+        // An idle partition delivers no read, so the new keys are adopted here. If an older read still
+        // arrives, applyNext discards it.
         TableFeed.Keys keys = feed.keys();
         if (!isReading && !keys.equals(selected) && (freshness.isSynced() || keys.version() == selected.version())) {
             selected = keys;
@@ -261,7 +262,7 @@ final class PartitionFollower {
             mustRead = hasEpoch && end.leaderEpoch() > at.leaderEpoch(); // the log was truncated
             return;
         }
-        // The log has confirmed only the tail's position. But an epoch has one history.
+        // The leader has validated only the tail's position. Within one leader epoch, logs cannot diverge.
         boolean continues = from.equals(at)
                 || (from.offset() <= at.offset() && (!hasEpoch || end.leaderEpoch() == at.leaderEpoch()));
         if (!continues || read.keysVersion() < selected.version()) {
@@ -358,7 +359,9 @@ final class PartitionFollower {
         boolean isLate = freshness.currentAsOfMs() <= host.expiryMs();
         rows.advance(next, logStart, freshness.end(), history, selected.lastRange(), isLate);
         if (freshness.moveTo(next.offset(), nowMs)) {
-            long intervalMs = host.table().rows().hidingTombstones() == 0 ? IDLE_AUDIT_MS : CHECK_MS / 2;
+            boolean expiryMatters =
+                    host.table().rows().hidingTombstones() != 0 || host.table().hasTies();
+            long intervalMs = expiryMatters ? CHECK_MS / 2 : IDLE_AUDIT_MS;
             if (rows.isInDoubt() || nowMs - auditedMs >= intervalMs) {
                 auditedMs = nowMs;
                 rows.startAudit();

@@ -142,7 +142,7 @@ final class PartitionRows {
         history = history.merge(read);
         position = next;
         selectedUpTo = lastRange;
-        // An exact end replaces the unknown ones, which an idle log never passes.
+        // The log has confirmed its end, so stop waiting for estimated ends, which an idle log never reaches.
         boolean isAtEnd = end.isReachedAt(position.offset());
         if (isAtEnd) {
             resumableAt = LogEnd.ZERO;
@@ -288,7 +288,7 @@ final class PartitionRows {
         }
     }
 
-    /** Returns true if {@link #prune} would soon forget the version of a new key. Most of a large topic so never enters the rows. */
+    /** Returns true if {@link #prune} would soon forget the version of a new key. Skipping these keeps most of a large topic out of the rows. */
     private boolean isSurplus(Version version) {
         if (!table.isFiltered() || version.hasValue() || version.key.length == 0) {
             return false;

@@ -9,7 +9,7 @@ import java.util.Arrays;
  * hides a new row. The other rows need {@link Checks}.
  *
  * <p>A forgotten version hides a row only if it is at least as new, and in another partition. The latter is impossible if
- * one partitioner explains the places of the row and of all forgotten versions.
+ * one partitioner would choose the partitions of the row and of all forgotten versions.
  */
 final class Pruning {
 

@@ -8,8 +8,10 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * current, and the others take its place if the log loses it.
  */
 final class Rows {
+    private static final int TIE_BYTES = 40;
+
     /** Receives each change of a key's current version. */
     interface Listener {
         void changed(byte[] key, @Nullable Version before, @Nullable Version after);
@@ -30,7 +34,12 @@ final class Rows {
     private long hidingTombstones;
     private int splitKeys;
 
-    /** The last two parsed versions. A change has two, and all selections test them in a row. */
+    /** The keys whose current version {@linkplain Version#tiesWith ties with} one in another partition. */
+    private final NavigableSet<byte[]> tiedKeys = new TreeSet<>(Arrays::compareUnsigned);
+
+    private long tieChanges;
+
+    /** The last two parsed versions. A change has two, and all selections test these before the next change. */
     private @Nullable Parsed newer;
 
     private @Nullable Parsed older;
@@ -107,6 +116,7 @@ final class Rows {
         }
         hidingTombstones += hashIfHiding(first);
         splitKeys += isSplit(first) ? 1 : 0;
+        updateTie(first == null ? key : first.key, first);
         charge((added == null ? 0 : added.heapBytes()) - (replaced == null ? 0 : replaced.heapBytes()));
         if (!Objects.equals(before, first)) {
             listener.changed(key, before, first);
@@ -127,7 +137,7 @@ final class Rows {
         }
     }
 
-    /** Returns the record of a version with a value. It decodes and parses itself at most once. */
+    /** Returns the record of a version with a value. The record caches its decoded fields. */
     Record parse(Version version) {
         if (newer != null && newer.version.equals(version)) {
             return newer.record;
@@ -160,6 +170,37 @@ final class Rows {
             }
         }
         return false;
+    }
+
+    private void updateTie(byte[] key, @Nullable Version first) {
+        boolean isTied = first != null && isTied(first);
+        if (isTied ? tiedKeys.add(key) : tiedKeys.remove(key)) {
+            tieChanges++;
+            charge(isTied ? TIE_BYTES : -TIE_BYTES);
+        }
+    }
+
+    private static boolean isTied(Version first) {
+        for (Version version = first.hidden; version != null; version = version.hidden) {
+            if (first.tiesWith(version)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    boolean hasTies() {
+        return !tiedKeys.isEmpty();
+    }
+
+    boolean hasTieWithin(KeyIndex.Entry range) {
+        byte[] key = tiedKeys.ceiling(range.text().array());
+        return key != null && RowKeys.contains(range, key);
+    }
+
+    /** Returns how often a tie has begun or ended. */
+    long tieChanges() {
+        return tieChanges;
     }
 
     boolean hasSplitKeys() {
@@ -197,6 +238,7 @@ final class Rows {
 
     void clear() {
         current.clear();
+        tiedKeys.clear();
         charge(-heapBytes);
     }
 }

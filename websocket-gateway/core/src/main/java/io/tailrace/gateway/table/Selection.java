@@ -40,6 +40,9 @@ final class Selection {
     private int keySchemasSeen;
     private boolean keySchemasDiffer;
 
+    /** True if a reader may have been told of a tie, and may not have been woken since it ended. */
+    private boolean hadTie;
+
     Selection(Table table, int number, View view, TableQuery query, long viewHash, TableMemory memory) {
         this.table = table;
         this.view = view;
@@ -54,12 +57,22 @@ final class Selection {
             keySchemasDiffer = table.keySchemas().differ(view);
             keySchemasSeen = table.keySchemas().count();
         }
+        boolean hasTie = table.hasTieWithin(matches.ranges);
+        hadTie |= hasTie;
         int warnings = table.warnings()
+                | Warning.KEYS_SPLIT.when(hasTie)
                 | Warning.TYPE.when(matches.isMistyped())
                 | Warning.KEY_SCHEMA.when(keySchemasDiffer)
                 | Warning.ORDER.when(
                         Integer.bitCount(presentFields) < query.orderBy().size());
-        return new Cursor.Status(table.isPartial(), matches.total(), warnings);
+        return new Cursor.Status(table.isPartial() || hasTie, matches.total(), warnings);
+    }
+
+    /** Returns true if the readers must check their status after a tie of the table has begun or ended. */
+    boolean onTiesChanged() {
+        boolean before = hadTie;
+        hadTie = table.hasTieWithin(matches.ranges);
+        return hadTie || before;
     }
 
     /** Returns true if a reader at this cursor has nothing to get. */

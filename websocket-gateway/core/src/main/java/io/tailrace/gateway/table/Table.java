@@ -62,6 +62,11 @@ final class Table {
     private int warnings;
     private boolean isPartial;
     private boolean wasPartial;
+    private boolean isCompacted;
+    private long seenTieChanges;
+
+    /** The heap that the skipped versions would have taken. */
+    private long skippedBytes;
 
     /** @param topicPartitions the number of partitions that producers choose from */
     Table(Source source, TableMemory memory, int topicPartitions) {
@@ -145,10 +150,14 @@ final class Table {
         }
     }
 
-    /** Forgets a version without a value before the rows get it. They have no other version of its key. */
+    /** Records that a load has skipped a version that fails the filter. The rows must have no other version of its key. */
     void skip(Version version) {
         pruning.onForgotten(version);
         noteNewKey(version.key);
+        skippedBytes += version.heapBytes();
+        if (skippedBytes > memory.maxRowBytes) {
+            warn(Warning.MEMORY, true);
+        }
     }
 
     private void noteNewKey(byte[] key) {
@@ -182,6 +191,25 @@ final class Table {
     /** Returns true if a record of a key is hidden by one in another partition. */
     boolean hasSplitKeys() {
         return rows.hasSplitKeys();
+    }
+
+    void setCompacted(boolean compacted) {
+        if (compacted != isCompacted) {
+            isCompacted = compacted;
+            changed.addAll(selections.values());
+        }
+    }
+
+    /**
+     * Returns true if the topic is compacted, and a key of these ranges has different records with the same timestamp in two
+     * partitions. The table cannot know which was written last, so its row may be outdated.
+     */
+    boolean hasTieWithin(List<KeyIndex.Entry> keys) {
+        return hasTies() && keys.stream().anyMatch(rows::hasTieWithin);
+    }
+
+    boolean hasTies() {
+        return isCompacted && rows.hasTies();
     }
 
     /** Frees the ranges that have had no reader since this time, and the rows that only they contain. */
@@ -263,12 +291,16 @@ final class Table {
         }
     }
 
-    /** Returns the selections that have news for their readers since the last call. */
+    /** Returns the selections whose rows or status may have changed since the last call. */
     Collection<Selection> takeChanged() {
         rows.forgetParsed();
         if (wasPartial != isPartial()) {
             wasPartial = isPartial();
             changed.addAll(selections.values());
+        }
+        if (isCompacted && seenTieChanges != rows.tieChanges()) {
+            seenTieChanges = rows.tieChanges();
+            selections.values().stream().filter(Selection::onTiesChanged).forEach(changed::add);
         }
         // Clearing the set would take time in proportion to its greatest size.
         Set<Selection> taken = changed;

@@ -107,7 +107,7 @@ final class TableFeed {
     /** Call it after the ticks of the followers. */
     void tick() {
         check();
-        splitTopic = host.table().hasSplitKeys() && lane.isCompacted(host.topic())
+        splitTopic = (host.table().hasSplitKeys() || host.table().hasTies()) && lane.isCompacted(host.topic())
                 ? host.topic().name()
                 : null;
         host.table().warn(Warning.KEYS_SPLIT, splitTopic != null);
@@ -158,7 +158,7 @@ final class TableFeed {
         hurry();
     }
 
-    /** Has the tails report their progress if a follower waits for it, and schedules the next round if one is needed. */
+    /** Asks the tails for their positions if a follower waits for it, and schedules the next round if one is needed. */
     private void hurry() {
         if (host.isClosed()) {
             return;

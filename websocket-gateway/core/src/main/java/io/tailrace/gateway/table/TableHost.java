@@ -61,7 +61,7 @@ final class TableHost {
     private long servedBytes;
     private long startedChecks;
 
-    /** The last check at {@link #checkMarkMs}. While it is pending, rows have been withheld since that time. */
+    /** The number of the newest key check at {@link #checkMarkMs}. While that check is pending, rows have been withheld since that time. */
     private long checkMark;
 
     private long checkMarkMs;
@@ -152,6 +152,7 @@ final class TableHost {
     void update(TopicImage current, LogConfig config) {
         topic = current;
         deleteRetentionMs = config.compaction().deleteRetentionMs();
+        table.setCompacted(config.compaction().compacts());
         LogConfig.RetentionConfig retention = config.retention();
         table.warn(
                 Warning.RETENTION,

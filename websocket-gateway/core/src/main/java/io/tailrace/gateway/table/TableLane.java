@@ -264,7 +264,7 @@ final class TableLane {
                 .toList();
     }
 
-    /** Names the part that a reader has of the table by key. */
+    /** Returns the key under which a reader's part of the shared table of keys is marked as oversized. */
     private static Table.Source shareOf(TableReader reader) {
         return new Table.Source(reader.topicId, reader.partitions, reader.view.withoutEncoding(), true);
     }

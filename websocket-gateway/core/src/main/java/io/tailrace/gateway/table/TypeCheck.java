@@ -6,7 +6,7 @@ import io.tailrace.gateway.session.Filter;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** Finds a filter whose operands cannot be compared with any row, such as a date with a number. Its empty table would mislead. */
+/** Finds a filter whose operands cannot be compared with any row, such as a date with a number. The client gets an error instead of an empty table. */
 final class TypeCheck {
     private final View view;
     private boolean hasPassed;

@@ -5,6 +5,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Objects;
 import org.apache.kafka.common.record.internal.DefaultRecord;
@@ -93,6 +94,11 @@ final class Version {
     /** Orders the versions of a key as a look-up of its value does. */
     boolean hides(Version other) {
         return timestampMs != other.timestampMs ? timestampMs > other.timestampMs : partition > other.partition;
+    }
+
+    /** Returns true if the versions differ, and their timestamps do not tell which is newer. */
+    boolean tiesWith(Version other) {
+        return timestampMs == other.timestampMs && !Arrays.equals(stored, other.stored);
     }
 
     long heapBytes() {

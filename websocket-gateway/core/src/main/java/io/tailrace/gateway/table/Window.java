@@ -124,7 +124,7 @@ final class Window {
         bound = null;
     }
 
-    /** Makes {@link #reopen} rarer for a queue, whose first rows keep leaving. */
+    /** Keeps more spares, so that a table whose first rows are often removed needs {@link #reopen} less often. */
     void doubleSpares() {
         maxSpares = Math.min(MAX_SPARES, 2 * maxSpares);
     }

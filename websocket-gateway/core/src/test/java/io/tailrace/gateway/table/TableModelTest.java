@@ -51,6 +51,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the rows of clients with a model of the log, which is compacted and deleted while they read. */
@@ -114,6 +115,33 @@ final class TableModelTest {
         assertThat(world.clients.getFirst().shown).isEmpty();
         world.settle();
         assertThat(world.table.hasSplitKeys()).isTrue();
+    }
+
+    /** Seed 0 has a table with all rows, and seed 1 a table with only the open ones. */
+    @ParameterizedTest
+    @CsvSource({"0, 0", "0, 2", "1, 0", "1, 2"})
+    void equalTimestampsInTwoPartitionsMakeATablePartialUntilTheKeyIsWrittenAgain(int seed, int answerPartition) {
+        World world = new World(seed);
+        world.table.setCompacted(true);
+        world.log.add(new Stored(1, world.ends[1]++, 5, "a", "{\"open\":true}"));
+        world.settle();
+        Selection all = world.clients.getFirst().selection();
+        Selection otherKeys = world.new Client("{\"keyPrefix\":\"b\"}", null).selection();
+        world.table.takeChanged();
+
+        world.log.add(new Stored(answerPartition, world.ends[answerPartition]++, 5, "a", "{\"open\":false}"));
+        world.settle();
+        // A filtered table forgets a key only if none of its versions matches, so it sees the tie too.
+        assertThat(world.table.takeChanged()).contains(all).doesNotContain(otherKeys);
+        assertThat(all.status())
+                .isEqualTo(new Cursor.Status(true, Cursor.Status.NO_TOTAL, Warning.KEYS_SPLIT.when(true)));
+        assertThat(otherKeys.status().isPartial()).isFalse();
+
+        world.clockMs = 6;
+        world.write(answerPartition, "a", "{\"open\":false}");
+        world.settle();
+        assertThat(world.table.takeChanged()).contains(all);
+        assertThat(all.status().isPartial()).isFalse();
     }
 
     @Test

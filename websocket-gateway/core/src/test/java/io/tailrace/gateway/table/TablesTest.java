@@ -235,7 +235,7 @@ final class TablesTest {
         for (int i = 0; i < 5_000; i++) {
             log.append("other" + i, "{\"note\":\"" + "x".repeat(200) + "\"}");
         }
-        assertThat(new Client("{\"json\":{\"open\":true}}").next()).contains("mine", "live");
+        assertThat(new Client("{\"json\":{\"open\":true}}").next()).contains("mine", "live", "tailrace views create");
         assertThat(gateway.receivedBytes).hasValueLessThan(5_000 * 25);
     }
 

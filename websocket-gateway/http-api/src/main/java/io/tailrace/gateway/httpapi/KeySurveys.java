@@ -17,7 +17,7 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layouts of each topic's keys, as far as this node has read them. A decoded key is absent only if no layout has it.
+ * The layouts of each topic's keys, as far as this node has read them. A look-up must try all of them before it reports a key as absent.
  * Thread-safe.
  */
 final class KeySurveys implements Shareable {
