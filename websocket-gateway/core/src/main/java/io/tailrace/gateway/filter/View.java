@@ -124,7 +124,7 @@ public final class View {
         return watch != null && watch.needsRecords();
     }
 
-    /** Examines a record that an index may keep from {@link #shows}. */
+    /** Checks a record for the {@link #typeWarning}. An index of filters may never pass that record to {@link #shows}. */
     public void examineTypes(Record record) {
         if (watch == null || !watch.needsRecords()) {
             return;
@@ -215,7 +215,7 @@ public final class View {
         return fields(record, field).get(field);
     }
 
-    /** Returns keys of which one is among the {@link FieldTest#hashKeys} of each equality test that the field passes. */
+    /** Returns a field's hash keys. If it passes an equality test, one of them is in that test's {@link FieldTest#hashKeys}. */
     public Set<Object> hashKeys(Record record, Field field) {
         Set<Object> keys = new HashSet<>();
         fields(record, field).anyMatch(field, value -> {

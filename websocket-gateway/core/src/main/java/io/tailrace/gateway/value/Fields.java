@@ -184,7 +184,7 @@ public final class Fields {
         return true;
     }
 
-    /** Returns this key with one constant for the values of each type; null unless it is an object. */
+    /** Returns this key with each value replaced by a placeholder; null unless it is an object. */
     public @Nullable ByteBuffer withPlaceholders() {
         if (root == JsonBytes.NONE || !json.isObject(root)) {
             return null;
@@ -200,7 +200,7 @@ public final class Fields {
         return out.finish(json.bytes.length);
     }
 
-    /** Each is valid for the logical types that are stored so. */
+    /** Returns a constant of the same JSON type, which the logical types with that stored form can also read. */
     private String placeholder(int at) {
         return switch (json.bytes[at]) {
             case '"' -> "\"AA==\"";

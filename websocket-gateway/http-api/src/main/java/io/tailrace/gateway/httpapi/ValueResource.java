@@ -62,7 +62,7 @@ record ValueResource(LoopDependencies shared) {
         new Lookup(shared, ctx, topic, key).run().onFailure(failure -> LargeAnswer.fail(ctx, failure));
     }
 
-    /** One request. It takes ever costlier steps until one responds. Each releases its memory before the next waits for some. */
+    /** One request. It tries its steps from the cheapest on, until one responds. Each releases its memory before the next begins. */
     private static final class Lookup {
         private final LoopDependencies shared;
         private final RoutingContext ctx;
@@ -148,7 +148,7 @@ record ValueResource(LoopDependencies shared) {
                                 ? findIn(survey)
                                 : fail(
                                         ErrorCode.UNAVAILABLE,
-                                        "the node has yet to read in which forms the topic has its keys; try again");
+                                        "the node is still scanning the topic for the encodings of its keys; try again");
                     });
         }
 
