@@ -231,6 +231,7 @@ final class ApplyCommand {
             rows.row(action, Change.label(object), details);
         } else {
             call.out().println(sign + " " + Change.label(object) + (details.isEmpty() ? "" : ": " + details));
+            call.out().flush(); // the log of a killed run must show its changes
         }
     }
 

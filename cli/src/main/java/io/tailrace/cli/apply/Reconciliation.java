@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param owners empty if owners are neither read nor recorded
  * @param login the user who runs the command
- * @param progress receives lines about long work
+ * @param progress receives warnings, and lines about long work
  */
 public record Reconciliation(
         Cluster cluster,
@@ -93,6 +93,8 @@ public record Reconciliation(
             }
         };
         byKind(plan).forEach((kind, changes) -> section(kind).check(changes, results));
+        errors.addAll(new TopicReferences(cluster, file, warning -> progress.accept("Warning: " + warning))
+                .check(byKind(plan).getOrDefault(Kind.TOPIC, List.of())));
         if (!isPreview) {
             errors.addAll(plan.missingConsent());
         }

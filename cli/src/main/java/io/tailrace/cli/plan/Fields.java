@@ -35,7 +35,7 @@ public final class Fields {
     static final String SCHEDULE_TARGET = "schedule.target";
 
     /** The topic settings whose value is another topic. */
-    private static final List<String> TOPIC_REFERENCES = List.of(ViewDefinition.SOURCE, SCHEDULE_TARGET);
+    public static final List<String> TOPIC_REFERENCES = List.of(ViewDefinition.SOURCE, SCHEDULE_TARGET);
 
     private Fields() {}
 

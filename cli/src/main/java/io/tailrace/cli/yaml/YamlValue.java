@@ -183,18 +183,24 @@ record YamlValue(String source, int line, String key, @Nullable Node node) {
 
     /** Rejects all other keys. */
     void allow(List<String> keys) {
-        for (YamlValue entry : entries()) {
-            if (!keys.contains(entry.key)) {
-                // In "{ password:text }" the value is part of the key, so the key must not be printed.
-                String name = entry.key.split("[:= ]", 2)[0];
-                if (!name.equals(entry.key) && keys.contains(name)) {
-                    throw entry.error(name + " needs a colon and a space before its value");
-                }
-                throw entry.error("unknown key '" + entry.key + "' in " + key
-                        + DidYouMean.closest(entry.key, keys)
-                                .map(meant -> "; did you mean " + meant + "?")
-                                .orElse("; there are " + String.join(", ", keys)));
-            }
+        List<String> errors = entries().stream()
+                .filter(entry -> !keys.contains(entry.key))
+                .map(entry -> source + ":" + entry.line + ": " + describeUnknown(entry.key, keys))
+                .toList();
+        if (!errors.isEmpty()) {
+            throw new InvalidFileException(errors);
         }
+    }
+
+    private String describeUnknown(String unknown, List<String> keys) {
+        // In "{ password:text }" the value is part of the key, so the key must not be printed.
+        String name = unknown.split("[:= ]", 2)[0];
+        if (keys.contains(name)) {
+            return name + " needs a colon and a space before its value";
+        }
+        return "unknown key '" + unknown + "' in " + key
+                + DidYouMean.closest(unknown, keys)
+                        .map(meant -> "; did you mean " + meant + "?")
+                        .orElse("; there are " + String.join(", ", keys));
     }
 }

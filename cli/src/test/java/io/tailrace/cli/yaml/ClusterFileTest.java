@@ -139,6 +139,7 @@ final class ClusterFileTest {
             10.0.0.0/8 | db.example.org | 15 | would match no client
             10.0.0.0/8 | 10.0.0.* | 15 | would match no client
             10.0.0.0/8 | "::1" | 15 | would match no client
+            source: orders | from: orders, indexs: id | 9 | did you mean indexes?
             orders-* | a b | 13 | must be one name
             mailers | “mailers” | 19 | U+201C
             mailers | cafe\u0301 | 19 | separate character

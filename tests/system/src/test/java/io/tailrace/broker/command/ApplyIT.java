@@ -310,6 +310,25 @@ final class ApplyIT {
     }
 
     @Test
+    void theSourceOrTargetOfAnotherOwnersTopicIsNotPruned() throws Exception {
+        apply(0, "owner: db\ntopics: { tickets: { partitions: 1 } }", "");
+        String desk =
+                """
+                owner: desk
+                topics: { timers: { partitions: 1, config: { schedule.target: tickets } } }
+                views: { queue: { source: tickets, columns: [id] } }
+                """;
+        assertThat(apply(3, desk.replace("tickets", "tickts"), "--diff"))
+                .contains("timers: needs topic tickts", "queue: needs topic tickts", "did you mean tickets?");
+        assertThat(apply(0, desk, "--no-view-check")).doesNotContain("Warning");
+        String prune = "--prune --delete-topics tickets,timers,queue";
+        assertThat(apply(2, "owner: db\ntopics: {}", prune))
+                .contains("is the view.source of queue", "is the schedule.target of timers");
+        apply(0, "owner: desk\ntopics: {}", prune);
+        assertThat(apply(0, "owner: db\ntopics: {}", prune)).startsWith("- topic tickets");
+    }
+
+    @Test
     void aLargeFileShowsItsProgress() throws Exception {
         int topics = TestOptions.size(110, 2_000);
         int users = TestOptions.size(2, 500);
