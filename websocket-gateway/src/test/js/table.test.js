@@ -174,6 +174,7 @@ test('until waits for a live table that passes the test', async (t) => {
   node.say(rowsFrame({ a: 1 }, { reset: true }));
   node.say(rowsFrame({ b: 2 }, { removed: ['a'] }));
   assert.equal(text(await gone), 'b=2');
+  await assert.rejects(table.until(async () => false), /must not be async/);
   const abort = new AbortController();
   const pending = Promise.allSettled([table.until(() => false, abort), table.until(() => false)]);
   abort.abort();

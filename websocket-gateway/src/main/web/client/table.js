@@ -113,6 +113,7 @@ export class Table extends Reader {
             signal?.throwIfAborted();
             if (this.isDone) throw this.error ?? new TailraceError('closed', false, 'the table is closed');
             const result = this.state === 'live' && test(this.rows);
+            if (result instanceof Promise) throw new TypeError('the test of until() must not be async');
             if (result) resolve(result);
           } catch (failure) {
             reject(failure);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Filter.Comparison;
 import io.tailrace.gateway.session.Filter.FieldTest;
@@ -37,7 +38,16 @@ public final class Filters {
         if (!(filter instanceof JsonObject object)) {
             throw new BadFrameException("\"filter\" must be an object");
         }
-        JsonFields fields = new JsonFields(object).only(FIELDS);
+        for (String name : object.fieldNames()) {
+            if (!FIELDS.contains(name)) {
+                throw new BadFrameException(
+                        ErrorCode.UNSUPPORTED,
+                        "field \"" + name
+                                + "\" is not known here; a filter has key, keyPrefix, keyJson, headers and json."
+                                + " To test a field of the value, put it inside \"json\"");
+            }
+        }
+        JsonFields fields = new JsonFields(object);
         List<HeaderTest> headers = new ArrayList<>();
         if (fields.has("headers")) {
             for (Map.Entry<String, Object> header : fields.object("headers").object()) {

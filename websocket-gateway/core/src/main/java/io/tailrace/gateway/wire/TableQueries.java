@@ -16,6 +16,9 @@ public final class TableQueries {
     private TableQueries() {}
 
     static TableQuery of(JsonFields frame) {
+        if (frame.has("limit") && !(frame.any("limit") instanceof Number)) {
+            throw new BadFrameException("\"limit\" must be a number from 0 to " + MAX_LIMIT);
+        }
         Object orderBy = frame.any("orderBy");
         return of(
                 orderBy == null ? List.of() : orderBy instanceof JsonArray ? frame.list("orderBy") : List.of(orderBy),

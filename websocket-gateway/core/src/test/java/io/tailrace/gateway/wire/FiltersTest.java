@@ -125,6 +125,12 @@ final class FiltersTest {
     }
 
     @Test
+    void pointsToJsonForAnUnknownPart() {
+        assertThatThrownBy(() -> Filters.parse("{\"status\":\"open\"}"))
+                .hasMessageContainingAll("status", "inside \"json\"");
+    }
+
+    @Test
     void filtersThatSayTheSameAreEqualSoThatTheirReadersShare() {
         assertThat(new View(Encoding.JSON_FRAME, Filters.parse("{\"key\":\"a\",\"json\":{\"b\":1}}")))
                 .isEqualTo(new View(
