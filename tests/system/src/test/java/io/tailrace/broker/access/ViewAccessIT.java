@@ -219,7 +219,7 @@ final class ViewAccessIT {
         routes.addAll(new RegistryApi(null, 0, () -> "").routes());
         routes.removeIf(it -> it.matches("HEAD .*|.*\\.(js|ts|json)")); // Files are the same for everybody.
         Set<String> serving = new TreeSet<>();
-        for (String token : List.of(byClaim, byKeys)) {
+        for (String token : List.of(byClaim, byKeys, reservedKeys)) {
             for (String route : routes) {
                 for (int port : route.contains(" /v1/topics/")
                         ? List.of(node.httpPort(), browserPort)

@@ -177,6 +177,15 @@ final class ViewTablesIT {
         try (Socket late = subscribe("own")) {
             assertThat(late.values(2)).allMatch(it -> it.contains("open"));
         }
+        HttpRequest events = HttpRequest.newBuilder(URI.create(node.web() + "v1/topics/own/records?from=earliest"))
+                .header("accept", "text/event-stream")
+                .build();
+        try (Stream<String> lines =
+                Http.CLIENT.send(events, HttpResponse.BodyHandlers.ofLines()).body()) {
+            assertThat(lines.takeWhile(it -> !it.contains("\"a/2\"")).toList())
+                    .anyMatch(it -> it.contains("\"a/1\""))
+                    .noneMatch(it -> it.contains("tailrace.view"));
+        }
         assertThat(Http.get(node.web() + "v1/topics/plain/records?last=1").body())
                 .contains("ordinary");
     }

@@ -73,12 +73,18 @@ public final class AclAuthorizer implements Authorizer {
 
     /** Returns true for a view that needs a rule even in a cluster that is open without rules: it has a claim, or the user may not read its source. */
     private boolean isClosedView(KafkaPrincipal principal, String host, String name) {
-        TopicImage topic = metadata.image().topics().get(name);
-        Map<String, String> configs = topic == null ? Map.of() : topic.configs();
+        Map<String, String> configs = configsOf(name);
         String source = configs.get(ViewDefinition.SOURCE);
+        // The controller rejects a view of a view. Checking it here bounds the recursion.
         return source != null
                 && (configs.containsKey(ViewDefinition.CLAIM)
+                        || ViewDefinition.isView(configsOf(source.trim()))
                         || !allows(principal, host, AclOperation.READ, ResourceType.TOPIC, source.trim()));
+    }
+
+    private Map<String, String> configsOf(String name) {
+        TopicImage topic = metadata.image().topics().get(name);
+        return topic == null ? Map.of() : topic.configs();
     }
 
     @Override
