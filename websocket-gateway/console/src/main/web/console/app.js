@@ -219,7 +219,7 @@ function scrollBack(place, signal) {
 async function greet() {
   const { principal, expires } = await askVisitor();
   links.find((one) => one.dataset.nav === 'access').hidden = readableAccess().length === 0;
-  if (expires !== null) put(visitor, h('b', null, principal.replace(/^User:/, '')), h('a', { href: 'logout' }, 'Log out'));
+  if (expires !== null) refresh(visitor, h('b', null, principal.replace(/^User:/, '')), h('a', { href: 'logout' }, 'Log out'));
 }
 
 /** The log-in service often knows the user still, and sends the browser back at once; the address keeps what is shown. */
