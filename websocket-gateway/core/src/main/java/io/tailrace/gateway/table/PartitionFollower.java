@@ -190,7 +190,7 @@ final class PartitionFollower {
         return mustRead || (inbox != null && (!inbox.isEmpty() || inbox.isDetached()));
     }
 
-    /** Applies one read of the tail, reads once, or continues the audit. */
+    /** Applies reads of the tail, reads once, or continues the audit. */
     private void step() {
         if (isBusy || host.isClosed() || !(hasWork() || rows.isAuditing())) {
             return;
@@ -203,7 +203,7 @@ final class PartitionFollower {
         auditsNext = rows.isAuditing() && !(auditsNext && hasWork());
         Future<Void> work = auditsNext || mustRead
                 ? lane.catchUps().run(auditsNext ? this::audit : this::read)
-                : host.whileOpen(() -> Future.succeededFuture(inbox), this::applyNext);
+                : host.whileOpen(() -> Future.succeededFuture(inbox), this::applyQueued);
         work.onComplete(this::onStep);
     }
 
@@ -248,12 +248,22 @@ final class PartitionFollower {
                 .log("{}: a read for a table failed, and is retried", partition.topicPartition());
     }
 
-    private void applyNext(TailInbox reads) {
-        KeyedExcerpt read = reads.poll();
-        if (read == null) {
-            leaveTail();
-            return;
-        }
+    /** Applies several small reads in one step, because a busy lane takes fewer steps than the tail makes reads. */
+    private void applyQueued(TailInbox reads) {
+        long maxHeapBytes = host.heapBytes() + MAX_GROWTH_BYTES;
+        long bytes = 0;
+        do {
+            KeyedExcerpt read = reads.poll();
+            if (read == null) {
+                leaveTail();
+                return;
+            }
+            applyNext(read);
+            bytes += read.excerpt().sizeBytes();
+        } while (!mustRead && !reads.isEmpty() && bytes < CATCH_UP_BYTES && host.heapBytes() < maxHeapBytes);
+    }
+
+    private void applyNext(KeyedExcerpt read) {
         Position at = rows.position();
         Position from = read.excerpt().from();
         Position end = read.excerpt().end();

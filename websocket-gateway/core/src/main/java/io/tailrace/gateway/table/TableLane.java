@@ -69,6 +69,7 @@ final class TableLane {
     private final Turns loads;
     private final TableMemory memory;
     private final PageCache pages;
+    private final SnapshotQueue snapshots = new SnapshotQueue(this::execute, SteadyClock::nowMs);
     private final Map<Table.Source, TableHost> hosts = new ConcurrentHashMap<>();
     private final Map<Table.Source, Long> oversizedUntilMs = new HashMap<>();
     private final AtomicBoolean isUpdateQueued = new AtomicBoolean();
@@ -136,6 +137,10 @@ final class TableLane {
 
     Lookups lookups() {
         return deps.lookups();
+    }
+
+    SnapshotQueue snapshots() {
+        return snapshots;
     }
 
     PageCache pages() {

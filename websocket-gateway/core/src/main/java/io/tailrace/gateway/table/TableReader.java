@@ -48,7 +48,9 @@ final class TableReader extends PageReader {
     @Override
     void onRequest() {
         lane.execute(() -> {
-            if (!isScheduled) {
+            if (awaitsSnapshot()) {
+                wake();
+            } else if (!isScheduled) {
                 serve();
             }
         });
@@ -100,8 +102,20 @@ final class TableReader extends PageReader {
     void wake() {
         if (unanswered() != null && !isScheduled) {
             isScheduled = true;
-            lane.execute(this::serve);
+            if (awaitsSnapshot()) {
+                lane.snapshots().add(this::serve);
+            } else {
+                lane.execute(this::serve);
+            }
         }
+    }
+
+    /** Returns true if the next page needs a scan of the rows, and the client knows that its rows are not current. */
+    private boolean awaitsSnapshot() {
+        Request asked = unanswered();
+        return selection != null
+                && asked != null
+                && (!(asked.cursor() instanceof Cursor.Round at) || (at.isPartial() && passSinceMs != Long.MAX_VALUE));
     }
 
     private void serve() {
