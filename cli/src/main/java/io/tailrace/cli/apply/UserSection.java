@@ -13,6 +13,7 @@ import io.tailrace.protocol.owner.ObjectName.Kind;
 import io.tailrace.protocol.scram.SaltedPasswords;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialDeletion;
@@ -29,6 +31,8 @@ import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The users that log in by SCRAM.
@@ -130,16 +134,35 @@ record UserSection(
                 .forEach(it -> results.add(Kind.USER.named(it.user()), it.errorCode(), it.errorMessage()));
     }
 
-    /** Closes the connections of deleted users, which fails while a node is down. */
+    /** Closes the connections of deleted users. */
     @Override
     public void finish(List<Change> changes) {
-        for (Change change : changes) {
-            if (change.action() == Action.DELETE) {
-                cluster.any(DisconnectProtocol.request(change.name()), new IncrementalAlterConfigsResponseData())
+        disconnect(
+                changes.stream()
+                        .filter(change -> change.action() == Action.DELETE)
+                        .map(Change::name)
+                        .toList(),
+                user -> cluster.any(DisconnectProtocol.request(user), new IncrementalAlterConfigsResponseData())
                         .responses()
-                        .forEach(
-                                it -> CommandException.check(change.object().key(), it.errorCode(), it.errorMessage()));
+                        .getFirst());
+    }
+
+    /** While a node is down, each request fails but still closes the connections at the other nodes. So all are sent. */
+    static void disconnect(List<String> users, Function<String, AlterConfigsResourceResponse> send) {
+        List<String> failed = new ArrayList<>();
+        String cause = "";
+        for (String user : users) {
+            AlterConfigsResourceResponse response = send.apply(user);
+            if (response.errorCode() != Errors.NONE.code()) {
+                failed.add(user);
+                cause = Objects.requireNonNullElse(
+                        response.errorMessage(),
+                        Errors.forCode(response.errorCode()).message());
             }
+        }
+        if (!failed.isEmpty()) {
+            throw new CommandException("all changes are made, but these pruned users may still be connected: "
+                    + String.join(", ", failed) + " (" + cause + "); repeat the command when all nodes respond");
         }
     }
 }
