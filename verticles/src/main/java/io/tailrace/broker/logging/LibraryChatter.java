@@ -43,8 +43,13 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
     /** Hazelcast's partitions hold none of our data. Their migrations fail whenever a member leaves during one. */
     private static final String MEMBER_PARTITIONS = "com.hazelcast.internal.partition.";
 
-    /** Only Hazelcast's member ends, as when the target of its merge has stopped. MemberKeeper warns, and joins again. */
-    private static final String JOIN_TIMED_OUT = "Could not join cluster. Shutting down now!";
+    /**
+     * Only Hazelcast's member ends, as when the target of its merge has stopped, or the others are merging. MemberKeeper
+     * warns, and joins again.
+     */
+    private static final Pattern JOIN_FAILED = Pattern.compile("Could not join cluster\\. Shutting down now!"
+            + "|Node could not join cluster\\. Before join check failed"
+            + "|Reason of failure for node join: Cluster state either is locked");
 
     private static final Pattern MEMBER_IS_GONE = Pattern.compile(
             "com\\.hazelcast\\..*(InstanceNotActive|MemberLeft|NotMember|WrongTarget|OperationTimeout)Exception");
@@ -88,7 +93,9 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
             return event.getLevel().equals(Level.WARN)
                     || logger.startsWith(MEMBER_OPERATIONS)
                     || logger.startsWith(MEMBER_PARTITIONS)
-                    || JOIN_TIMED_OUT.equals(event.getFormattedMessage())
+                    || JOIN_FAILED
+                            .matcher(String.valueOf(event.getFormattedMessage()))
+                            .lookingAt()
                     || hasCause(
                             event,
                             it -> isLateTask(it)

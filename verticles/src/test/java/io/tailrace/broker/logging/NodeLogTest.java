@@ -134,6 +134,11 @@ final class NodeLogTest {
         context.getLogger("com.hazelcast.spi.impl.proxyservice.impl.operations.PostJoinProxyOperation")
                 .error("Cannot create proxy", new HazelcastInstanceNotActiveException());
         context.getLogger("com.hazelcast.instance.impl.Node").error("Could not join cluster. Shutting down now!");
+        context.getLogger("com.hazelcast.security")
+                .error("Node could not join cluster. Before join check failed node is going to shutdown now!");
+        context.getLogger("com.hazelcast.security")
+                .error(
+                        "Reason of failure for node join: Cluster state either is locked or doesn't allow new members to join");
 
         assertThat(lines()).isEmpty();
     }
