@@ -356,6 +356,14 @@
       </build>
     </profile>
     <profile>
+      <!-- For .ci/lint, which takes their class path -->
+      <id>lint-tools</id>
+      <dependencies>
+        <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></dependency>
+        <dependency><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <!-- For .ci/coverage: all test JVMs append to one file -->
       <id>coverage</id>
       <build>

@@ -62,10 +62,12 @@ final class Installation implements AutoCloseable {
         return installation;
     }
 
-    /** Lets nodes start from the tests' class archive, with a quarter of the CPU. Returns the JVM flags that they need. */
+    /** Lets nodes and commands start from the tests' class archive, with far less CPU. Returns the JVM flags that they need. */
     String startQuickly() throws IOException {
         List<String> flags = NodeJvm.lendArchive(archive("tailrace"));
         markAsCurrent(archive("tailrace"));
+        Files.delete(archive("tailrace-commands"));
+        Files.createLink(archive("tailrace-commands"), archive("tailrace"));
         return String.join(" ", flags);
     }
 
