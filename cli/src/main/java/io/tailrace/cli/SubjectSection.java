@@ -15,8 +15,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The subjects of a cluster file. A subject equals the file if its latest version has the declared schema. */
@@ -117,14 +119,22 @@ final class SubjectSection implements Section {
         if (known != null) {
             return known;
         }
-        boolean isCurrent =
-                !awaitsReference(subject) && registeredVersion(subject).equals(Optional.of(latestVersion(subject)));
+        boolean isCurrent = !awaitsReference(subject)
+                && registered(subject).filter(it -> equalsLatest(subject, it)).isPresent();
         current.put(subject, isCurrent);
         return isCurrent;
     }
 
-    private Optional<Integer> registeredVersion(String subject) {
-        return registry().lookUp(subject, pinned(subject)).map(it -> it.getInteger(VERSION));
+    private Optional<JsonObject> registered(String subject) {
+        return registry().lookUp(subject, pinned(subject));
+    }
+
+    /** Compares the content, because a lookup returns the first version of a schema that was later registered again. */
+    private boolean equalsLatest(String subject, JsonObject version) {
+        return latest(subject)
+                .filter(latest -> Stream.of("schemaType", "schema", "references")
+                        .allMatch(key -> Objects.equals(latest.getValue(key), version.getValue(key))))
+                .isPresent();
     }
 
     private boolean awaitsReference(String subject) {
@@ -194,7 +204,7 @@ final class SubjectSection implements Section {
         }
         if (change.set().containsKey(Fields.SCHEMA)) {
             JsonObject schema = pinned(subject);
-            if (registeredVersion(subject).isPresent()) {
+            if (registered(subject).isPresent()) {
                 schema.put(VERSION, Fields.LATEST); // makes an earlier schema the latest again
             }
             registry().object("POST", Registry.versions(subject), schema);

@@ -291,6 +291,16 @@ final class ApplyIT {
     }
 
     @Test
+    void aSubjectCanReturnToAnEarlierSchema() throws Exception {
+        for (String type : List.of("int", "string", "int", "string")) {
+            String file =
+                    "owner: undo\nschemas: { undo: { type: avro, compatibility: none, schema: '\"" + type + "\"' } }";
+            assertThat(apply(0, file, "")).contains("new version");
+            apply(0, file, "--diff");
+        }
+    }
+
+    @Test
     void aViewIsCheckedAgainstItsSource() throws Exception {
         String source = "owner: viewer\ntopics: { rows: { partitions: 1 } }\n";
         String file = source + "views: { totals: { source: rows, columns: [id, total] } }";
