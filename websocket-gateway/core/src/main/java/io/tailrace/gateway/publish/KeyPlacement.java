@@ -45,14 +45,14 @@ public final class KeyPlacement {
 
     static final long RETRY_MS = 250;
 
-    /** Fails a placement if a copy of a deleted key may remain. None of the placed records has been written then. */
+    /** Fails a placement if it could miss a copy of a key. None of the placed records has been written then. */
     public static final class CopyRemainsException extends RuntimeException {
         private static final long serialVersionUID = 1;
         private final int partition;
         private final ErrorCode code;
 
         CopyRemainsException(int partition, ErrorCode code, String why) {
-            super("partition " + partition + " may have a copy of a deleted key: " + why, null, false, false);
+            super("partition " + partition + " may have a copy of the key: " + why, null, false, false);
             this.partition = partition;
             this.code = code;
         }
@@ -108,7 +108,9 @@ public final class KeyPlacement {
         if (!appliesTo(topic) || records.stream().noneMatch(KeyPlacement::isByKey)) {
             return Future.succeededFuture(records);
         }
-        return topics.partitioning(topic, records.stream().anyMatch(it -> it.value() == null))
+        boolean hasDeletion = records.stream().anyMatch(it -> it.value() == null);
+        boolean hasSession = !sender.equals(Sender.NONE);
+        return topics.partitioning(topic, hasDeletion, hasSession)
                 .compose(partitioning -> partitioning.hasStrays()
                         ? new Run(topic, partitioning, records, sender).start()
                         : Future.succeededFuture(records));

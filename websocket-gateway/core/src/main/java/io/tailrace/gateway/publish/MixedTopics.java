@@ -82,14 +82,18 @@ public final class MixedTopics {
      * Returns how the topic is partitioned. Frequent writes do not wait, because the result is refreshed early. A deletion
      * waits for a survey that begins after it, as it must not miss a copy. It fails with
      * {@link CopyRemainsException} while no leader has ever responded.
+     *
+     * @param canRetry true if a value should fail in that case too. It would otherwise wait for the partition that murmur2
+     *     chooses, and split its key when the leaders return
      */
-    Future<Partitioning> partitioning(TopicImage topic, boolean isForDeletion) {
+    Future<Partitioning> partitioning(TopicImage topic, boolean isForDeletion, boolean canRetry) {
         int count = topic.partitions().size();
         Survey survey = surveys.compute(
                 topic.id(),
                 (id, known) -> known != null && known.checkedUntil.length >= count ? known : new Survey(count));
-        Future<Partitioning> result = survey.ask(topic, isForDeletion);
-        return isForDeletion ? result.compose(done -> survey.requireResponse()) : result;
+        boolean needsResponse = isForDeletion || (canRetry && survey.isUnanswered());
+        Future<Partitioning> result = survey.ask(topic, needsResponse);
+        return needsResponse ? result.compose(done -> survey.requireResponse()) : result;
     }
 
     /** Asks a topic's leaders whether they have records outside the partitions that murmur2 chooses, and caches the result. */
@@ -116,12 +120,12 @@ public final class MixedTopics {
             checkedUntil = new long[partitionCount];
         }
 
-        synchronized Future<Partitioning> ask(TopicImage topic, boolean isForDeletion) {
+        synchronized Future<Partitioning> ask(TopicImage topic, boolean needsResponse) {
             long ageMs = SteadyClock.nowMs() - answeredMs;
-            if (partitioning.isFinal() || (ageMs < 0 && !(isForDeletion && seen.isEmpty()))) {
+            if (partitioning.isFinal() || (ageMs < 0 && !(needsResponse && seen.isEmpty()))) {
                 return Future.succeededFuture(partitioning);
             }
-            boolean needsNew = isForDeletion && !partitioning.hasStrays();
+            boolean needsNew = needsResponse && !partitioning.hasStrays();
             List<Promise<Partitioning>> queue = needsNew && isRunning ? waitingForNext : waiting;
             if (!isRunning && (needsNew || ageMs > WRITE_TRUST_MS / 2)) {
                 begin(topic);
@@ -133,9 +137,13 @@ public final class MixedTopics {
             return queue.getLast().future();
         }
 
-        /** Without any response, "no strays" is only the default, and a tombstone could miss its key. */
+        synchronized boolean isUnanswered() {
+            return seen.isEmpty() && !partitioning.hasStrays();
+        }
+
+        /** Without any response, "no strays" is only the default, and a record could miss its key. */
         synchronized Future<Partitioning> requireResponse() {
-            return asksLeaders && seen.isEmpty() && !partitioning.hasStrays()
+            return asksLeaders && isUnanswered()
                     ? Future.failedFuture(
                             new CopyRemainsException(0, ErrorCode.UNAVAILABLE, "no leader of the topic has responded"))
                     : Future.succeededFuture(partitioning);

@@ -28,7 +28,7 @@ final class MixedTopicsTest {
     }
 
     @Test
-    void aDeletionFailsUntilALeaderHasCheckedTheKeys(@TempDir Path dir) {
+    void deletionsAndWritesOfSessionsFailUntilALeaderHasCheckedTheKeys(@TempDir Path dir) {
         OnePartition log = new OnePartition(vertx, dir, 1 << 24);
         log.brokerCount = 1;
         log.copies = 2;
@@ -37,10 +37,14 @@ final class MixedTopicsTest {
         TopicImage topic = log.image().topics().get("t");
 
         log.isDown = true;
-        assertThatThrownBy(() -> topics.partitioning(topic, true).await()).isInstanceOf(CopyRemainsException.class);
-        assertThat(topics.partitioning(topic, false).await().hasStrays()).isFalse();
+        assertThatThrownBy(() -> topics.partitioning(topic, true, false).await())
+                .isInstanceOf(CopyRemainsException.class);
+        assertThatThrownBy(() -> topics.partitioning(topic, false, true).await())
+                .isInstanceOf(CopyRemainsException.class);
+        assertThat(topics.partitioning(topic, false, false).await().hasStrays()).isFalse();
 
         log.isDown = false;
-        assertThat(topics.partitioning(topic, true).await().hasStrays()).isTrue();
+        assertThat(topics.partitioning(topic, false, true).await().hasStrays()).isTrue();
+        assertThat(topics.partitioning(topic, true, false).await().hasStrays()).isTrue();
     }
 }
