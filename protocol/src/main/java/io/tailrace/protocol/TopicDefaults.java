@@ -16,7 +16,7 @@ public final class TopicDefaults {
 
     public static final String STREAMS_VERSION_CONFIG = "durable.streams.version";
 
-    /** Holds the largest append to a durable stream, 16 MiB, with the fields of its records. */
+    /** The batch size limit of durable streams: the largest append, 16 MiB, plus the overhead of its records. */
     private static final int STREAM_BATCH_BYTES = 20 << 20;
 
     private static final long VIEW_MIN_LAG_MS = 600_000;

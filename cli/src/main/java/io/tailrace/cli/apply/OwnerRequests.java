@@ -35,7 +35,7 @@ public record OwnerRequests(Cluster cluster) {
         }
     }
 
-    /** Returns the ownerships that the user may see. Fails if it may not see an object of {@code completeOwners}. */
+    /** Returns the owner of each object that the user may see. Fails if a hidden object belongs to one of {@code completeOwners}. */
     public Map<ObjectName, Ownership> read(List<String> completeOwners) {
         Map<ObjectName, Ownership> owners = new HashMap<>();
         describe(OwnerProtocol.OWNERS, completeOwners).forEach((key, text) -> ObjectName.parse(key)

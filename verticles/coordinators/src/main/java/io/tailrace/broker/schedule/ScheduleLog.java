@@ -71,7 +71,7 @@ final class ScheduleLog {
         return isClosed;
     }
 
-    /** Returns why the current wait for the store takes long, or an empty string. Any thread may call this. */
+    /** Returns why the store is behind the log, or an empty string if no wait is overdue. Any thread may call this. */
     String waitReason() {
         return waitReason;
     }

@@ -24,7 +24,7 @@ public final class FramedRecord implements Record {
     private final Map<TopicSchemas, RecordDecoder> decoders;
     private @Nullable Reading readings;
 
-    /** The decoded record for one level of access to schemas. These form a list of at most three: none, the topic's, and all. */
+    /** Caches the decoded record for readers that may use the same schemas. A record has a linked list of at most three. */
     private final class Reading {
         final @Nullable TopicSchemas schemas;
         final @Nullable Reading next;
