@@ -6,6 +6,7 @@ import io.tailrace.broker.access.ClientCertificates;
 import io.tailrace.broker.access.Gatekeeper;
 import io.tailrace.broker.access.HttpGate;
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.NodeBus;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.config.HttpConfig;
@@ -165,7 +166,7 @@ public final class Broker {
                             .onSuccess(serving -> started.complete(broker))
                             .onFailure(failure -> broker.giveUp(failure).onComplete(any -> started.fail(failure)));
                 })
-                .onFailure(failure -> vertx.close().onComplete(closed -> started.fail(failure))));
+                .onFailure(failure -> NodeBus.close(vertx).onComplete(closed -> started.fail(failure))));
         return started.future();
     }
 
@@ -427,7 +428,7 @@ public final class Broker {
         gateway.moveClients(moveMs)
                 .compose(moved -> core.stop())
                 .eventually(this::stampStop)
-                .onComplete(closed -> vertx.close().onComplete(gone -> {
+                .onComplete(closed -> NodeBus.close(vertx).onComplete(gone -> {
                     storage.space().close();
                     storage.locks().close();
                     stopped.complete();

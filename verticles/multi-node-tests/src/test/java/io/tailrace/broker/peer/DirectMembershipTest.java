@@ -2,6 +2,7 @@
 package io.tailrace.broker.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -49,6 +50,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -166,6 +168,31 @@ class DirectMembershipTest {
             allKnowAll();
         }
         assertThat(lines.messages()).isEmpty();
+    }
+
+    /** Vert.x asserts that a write runs on the connection's event loop, and breaks that itself while the connection closes. */
+    @Test
+    void aClosingNodeWritesNoLateReply() throws Exception {
+        Node one = open(1, TLS);
+        Node two = open(2, TLS);
+        one.membership().greeted(two.membership().endpoints());
+        two.membership().greeted(one.membership().endpoints());
+        AtomicReference<Message<?>> request = new AtomicReference<>();
+        two.vertx().eventBus().consumer(Addresses.controller(2), asked -> {
+            request.set(asked);
+            asked.reply("in time");
+        });
+        assertThat(done(ask(one, 2))).isEqualTo("in time");
+        nodes.remove(two);
+
+        Future<Void> closed = NodeBus.close(two.vertx());
+
+        assertThatNoException().isThrownBy(() -> {
+            while (!closed.isComplete()) {
+                request.get().reply("late");
+            }
+        });
+        done(closed);
     }
 
     @Test

@@ -26,6 +26,23 @@ public final class NodeBus {
         this.loop = this.vertx.createEventLoopContext();
     }
 
+    /**
+     * Closes a node's Vert.x instance, and discards all further messages to nodes. Vert.x 5.2 writes to a closing
+     * connection on the sender's thread, although only the connection's event loop may do so. The other nodes treat a
+     * discarded reply like one that was lost with its connection.
+     */
+    public static Future<Void> close(Vertx vertx) {
+        if (vertx.isClustered()) {
+            vertx.eventBus().addOutboundInterceptor(delivery -> {
+                // A call stays inside this node.
+                if (delivery.body() instanceof Call<?>) {
+                    delivery.next();
+                }
+            });
+        }
+        return vertx.close();
+    }
+
     /** Sends a request. The reply, or the event bus's failure, arrives on the calling context. */
     public <T> Future<Message<T>> ask(String address, Object request, DeliveryOptions options) {
         ContextInternal caller = vertx.getOrCreateContext();
