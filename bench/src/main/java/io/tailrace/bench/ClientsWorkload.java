@@ -95,6 +95,7 @@ final class ClientsWorkload implements Workload.OneShot {
         int large = Math.max(1, records / 4);
         int paced = Math.max(1, records / 20);
         try (RecordClient client = contestant.start(target)) {
+            write(client, topic, 1, value); // to connect, which a service does only once
             cost(found, "write", contestant, records, () -> write(client, topic, records, value));
             cost(found, "read", contestant, records, () -> client.read(topic, records));
             cost(found, "join", contestant, records, () -> client.readAsMember(topic, records));
