@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import io.netty.handler.ssl.OpenSslSession;
 import io.tailrace.broker.tls.TlsContext;
 import io.tailrace.gateway.access.Basis;
 import io.tailrace.gateway.access.Logout;
@@ -29,7 +30,7 @@ public record ClientCertificates(Optional<TlsContext> httpPort, Optional<TlsCont
             return known;
         }
         TlsContext port = (isBrowserPort ? browserPort : httpPort).orElse(null);
-        if (port == null) {
+        if (port == null || !hasCertificate(session)) {
             return Basis.NONE;
         }
         try {
@@ -42,6 +43,18 @@ public record ClientCertificates(Optional<TlsContext> httpPort, Optional<TlsCont
             return chain;
         } catch (SSLPeerUnverifiedException without) {
             return Basis.NONE;
+        }
+    }
+
+    /** Each request asks this, so it avoids the exception of {@code getPeerCertificates} where the engine allows that. */
+    static boolean hasCertificate(@Nullable SSLSession session) {
+        if (session instanceof OpenSslSession nativeSession) {
+            return nativeSession.hasPeerCertificates();
+        }
+        try {
+            return session != null && session.getPeerCertificates().length > 0;
+        } catch (SSLPeerUnverifiedException none) {
+            return false;
         }
     }
 

@@ -13,9 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,16 +77,8 @@ public final class HttpGate {
         return request.connection() instanceof HttpServerConnection connection
                         && connection.channelHandlerContext().channel().localAddress()
                                 instanceof InetSocketAddress local
-                        && admits(local.getAddress(), hasCertificate(connection.sslSession()))
+                        && admits(local.getAddress(), ClientCertificates.hasCertificate(connection.sslSession()))
                 ? Optional.empty()
                 : REFUSAL;
-    }
-
-    private static boolean hasCertificate(@Nullable SSLSession session) {
-        try {
-            return session != null && session.getPeerCertificates().length > 0;
-        } catch (SSLPeerUnverifiedException none) {
-            return false;
-        }
     }
 }
