@@ -151,7 +151,10 @@
     <palantir.version>2.72.0</palantir.version>
     <!-- The first compiler only: tests are over before the second has paid for itself, and it takes the core that brokers need.
          That flag shrinks the code cache to 48 MiB; the JVM would keep discarding compiled code, each time in a full collection. -->
-    <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED -Dtailrace.test.all=${test.all} ${test.failure.log} @{coverage.agent}</test.jvm.args>
+    <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m ${test.jvm.start} -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED -Dtailrace.test.all=${test.all} ${test.failure.log} @{coverage.agent}</test.jvm.args>
+    <!-- The quick tests start a JVM for each module, which spends much of its life on page faults and on verifying the classes of libraries.
+         Only Linux knows huge pages. -->
+    <test.jvm.start>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.start>
     <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. FailureLog prints the end of the log when a test fails. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <test.failure.log>-Djunit.jupiter.extensions.autodetection.enabled=${maven.test.redirectTestOutputToFile} -Djunit.jupiter.extensions.autodetection.include=io.tailrace.support.FailureLog</test.failure.log>
@@ -473,6 +476,7 @@
       <!-- Adds all other integration tests, more seeds, several nodes, chaos and browsers: docs/internals/testing.md -->
       <id>cluster</id>
       <properties>
+        <test.jvm.start/>
         <test.all>true</test.all>
         <test.quiet>false</test.quiet>
         <test.groups/>
