@@ -255,7 +255,7 @@ public final class Brokers {
             topics.put(name, known);
             Future<TopicView> asked = known;
             asked.onComplete(done -> creatable.remove(name)).onFailure(none -> topics.remove(name, asked));
-            // Each record reads this future, and that of a promise takes a lock for every call.
+            // Every send reads the cached future. A promise's getters are synchronized; a succeeded future's are not.
             asked.onSuccess(view -> topics.replace(name, asked, Future.succeededFuture(view)));
         }
         return known;

@@ -46,7 +46,10 @@ public record ClientCertificates(Optional<TlsContext> httpPort, Optional<TlsCont
         }
     }
 
-    /** Each request asks this, so it avoids the exception of {@code getPeerCertificates} where the engine allows that. */
+    /**
+     * Returns true if the client has sent a certificate. Without one, {@code getPeerCertificates} throws, which is
+     * expensive for each request. Only BoringSSL's sessions have a check that does not throw.
+     */
     static boolean hasCertificate(@Nullable SSLSession session) {
         if (session instanceof OpenSslSession nativeSession) {
             return nativeSession.hasPeerCertificates();
