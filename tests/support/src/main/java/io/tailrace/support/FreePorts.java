@@ -2,31 +2,38 @@
 package io.tailrace.support;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.ServerSocket;
-import java.util.Collections;
-import java.util.HashSet;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Random;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
  * Ports for nodes that come back where they were, or that must know of each other before they start. Other tests bind port 0.
  *
- * <p>A port found here is free until it is bound, perhaps seconds later, and again while its node is down. So it is below those that the system
- * hands out by itself (from 32768 on Linux), and never given twice.
+ * <p>A port found here is free until it is bound, perhaps seconds later, and again while its node is down. Maven tests several modules at a
+ * time, so the port stays reserved against all of this user's JVMs, until this one exits.
  */
 public final class FreePorts {
 
-    /**
-     * Modules that run at the same time have ranges of their own. {@code tailrace warm-up} takes the first free ports from
-     * 20,000, and {@code tailrace bench} any from 30,000.
-     */
-    private static final int FIRST = Integer.getInteger("tailrace.test.first.port", 20_100);
+    /** Browsers refuse port 10,080. */
+    private static final int FIRST = 10_100;
 
-    private static final int RANGE = 9_900;
+    /**
+     * The ports from here on are taken without a reservation: by the manual's examples, by nodes with
+     * {@code controller.quorum.voters}, by {@code tailrace warm-up} and {@code tailrace bench}, and by the system.
+     */
+    private static final int END = 19_000;
+
+    private static final int MAX_ATTEMPTS = 100_000;
     private static final Random RANDOM = new Random(System.nanoTime());
-    private static final Set<Integer> GIVEN = new HashSet<>();
+
+    /** A lock on byte N reserves port N. The system releases the locks of a process that ends. */
+    private static final FileChannel RESERVATIONS = openReservations();
 
     private FreePorts() {}
 
@@ -34,20 +41,36 @@ public final class FreePorts {
         return inARow(1);
     }
 
-    /** The first of so many. */
-    public static synchronized int inARow(int count) {
-        while (true) {
-            int first = FIRST + RANDOM.nextInt(RANGE - count);
-            Set<Integer> wanted = IntStream.range(first, first + count).boxed().collect(Collectors.toSet());
-            if (Collections.disjoint(GIVEN, wanted) && areFree(first, count)) {
-                GIVEN.addAll(wanted);
-                return first;
-            }
+    /** Returns the first of {@code count} consecutive ports. */
+    public static int inARow(int count) {
+        return RANDOM.ints(MAX_ATTEMPTS, FIRST, END - count)
+                .filter(first -> tryReserve(first, count))
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("there are no " + count + " free ports in a row"));
+    }
+
+    private static synchronized boolean tryReserve(int first, int count) {
+        try {
+            // The lock comes first, because the probe would make the owner's bind fail.
+            FileLock lock = RESERVATIONS.tryLock(first, count, false);
+            return lock != null && IntStream.range(first, first + count).allMatch(FreePorts::isFree);
+        } catch (OverlappingFileLockException reservedByThisJvm) {
+            return false;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    private static boolean areFree(int first, int count) {
-        return IntStream.range(first, first + count).allMatch(FreePorts::isFree);
+    private static FileChannel openReservations() {
+        String name = "tailrace-test-ports-" + System.getProperty("user.name");
+        try {
+            return FileChannel.open(
+                    Path.of(System.getProperty("java.io.tmpdir"), name),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.WRITE);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static boolean isFree(int port) {
