@@ -462,6 +462,7 @@
       <!-- Jars for other projects. The client's then has Kafka's messages under other names, but the broker passes it the originals. -->
       <id>library</id>
       <properties>
+        <test.jvm.start/>
         <client.classifier>plain</client.classifier>
       </properties>
     </profile>
@@ -469,6 +470,7 @@
       <!-- Adds the unit and smoke tests that take several seconds. The profiles below override this one. -->
       <id>slow</id>
       <properties>
+        <test.jvm.start/>
         <test.groups.excluded>${test.groups.large}</test.groups.excluded>
       </properties>
     </profile>
@@ -487,6 +489,7 @@
       <!-- Needs Chromium and chromedriver: docs/internals/testing.md -->
       <id>browser</id>
       <properties>
+        <test.jvm.start/>
         <test.groups>browser</test.groups>
         <test.groups.excluded/>
         <test.classes.at.a.time>1</test.classes.at.a.time>
@@ -496,6 +499,7 @@
     <profile>
       <id>foreign-clients</id>
       <properties>
+        <test.jvm.start/>
         <test.groups>foreign-clients</test.groups>
         <test.groups.excluded/>
         <test.classes.at.a.time>1</test.classes.at.a.time>
@@ -505,6 +509,7 @@
       <!-- Kafka Connect and Kafka Streams on a broker of ours; see docs/internals/testing.md -->
       <id>ecosystem</id>
       <properties>
+        <test.jvm.start/>
         <test.groups>ecosystem</test.groups>
         <test.groups.excluded/>
         <test.classes.at.a.time>1</test.classes.at.a.time>
@@ -514,6 +519,7 @@
       <!-- Share groups for minutes, with what they do in a second; see docs/internals/testing.md -->
       <id>share-groups</id>
       <properties>
+        <test.jvm.start/>
         <test.groups>share-groups</test.groups>
         <test.groups.excluded/>
         <test.classes.at.a.time>1</test.classes.at.a.time>
@@ -523,6 +529,7 @@
       <!-- The same conversations with Apache Kafka and with a node of ours; see docs/internals/testing.md -->
       <id>kafka-peer</id>
       <properties>
+        <test.jvm.start/>
         <test.groups>kafka-peer</test.groups>
         <test.groups.excluded/>
         <test.classes.at.a.time>1</test.classes.at.a.time>
