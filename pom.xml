@@ -91,18 +91,18 @@
     <netty.version>4.2.20.Final</netty.version>
     <ratis.version>3.3.0</ratis.version>
     <kafka.version>4.4.0</kafka.version>
-    <mutiny.version>3.3.0</mutiny.version>
+    <mutiny.version>3.3.2</mutiny.version>
     <smallrye.config.version>3.18.1</smallrye.config.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <logback.version>1.5.38</logback.version>
-    <snappy.version>1.1.10.12</snappy.version>
-    <aws.sdk.version>2.61.4</aws.sdk.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.10</logback.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <aws.sdk.version>2.61.7</aws.sdk.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.0</jspecify.version>
-    <re2j.version>1.8</re2j.version>
+    <re2j.version>1.9</re2j.version>
     <rocksdb.version>11.14.0</rocksdb.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <avro.version>1.12.2</avro.version>
     <protobuf.version>4.36.2</protobuf.version>
@@ -135,7 +135,7 @@
     <!-- Tests and checks -->
     <kafka.tools.version>4.3.1</kafka.tools.version>
     <junit.version>6.1.3</junit.version>
-    <assertj.version>3.27.6</assertj.version>
+    <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.4.1</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <japicmp.version>0.24.2</japicmp.version>
