@@ -2,6 +2,7 @@
 // Runs pages with the real client.js while another program restarts nodes. site.js has the options. The topics inbox, rooms and jobs must exist.
 // It prints "ready". Each line of its input names a phase that has ended, and prints its delays. At the end of the input, it checks all pages.
 
+import { cpus } from 'node:os';
 import { createInterface } from 'node:readline';
 import { Page, ROOM_SIZE } from './page.js';
 import { OPTIONS, counts, problems, settle } from './site.js';
@@ -33,10 +34,14 @@ takeDelays();
 console.log('ready');
 
 const longest = pages.map(() => 0);
+let ticks = cpuTicks();
 for await (const phase of createInterface({ input: process.stdin })) {
   const delays = takeDelays();
   delays.forEach((it, i) => (longest[i] = Math.max(longest[i], it)));
-  console.log(`${phase}: ${summary(delays)}; ${problems.length} problems after ${Math.round(process.uptime())} s; ${JSON.stringify(counts)}`);
+  const before = ticks;
+  ticks = cpuTicks();
+  const idle = Math.round((100 * (ticks.idle - before.idle)) / (ticks.all - before.all));
+  console.log(`${phase}: ${summary(delays)}; ${idle} % of the CPU idle; ${problems.length} problems after ${Math.round(process.uptime())} s; ${JSON.stringify(counts)}`);
 }
 
 clearInterval(writes);
@@ -48,6 +53,12 @@ finish();
 function finish() {
   console.log(problems.length === 0 ? `${size} pages passed` : `${problems.length} problems:\n${problems.slice(0, 30).join('\n')}`);
   process.exit(problems.length === 0 ? 0 : 1);
+}
+
+/** On saturated cores, the delays show the machine and not the rollout. */
+function cpuTicks() {
+  const times = cpus().map((it) => it.times);
+  return { idle: times.reduce((sum, it) => sum + it.idle, 0), all: times.flatMap(Object.values).reduce((sum, it) => sum + it, 0) };
 }
 
 function takeDelays() {
