@@ -19,8 +19,11 @@ import java.util.function.BooleanSupplier;
 /** The long-lived connections of all event loops of a node. Its futures complete on the context that it was given. */
 final class NodeClients {
 
-    /** A node sends at least 100 requests a second. */
-    private static final long MAX_INTERVAL_MS = 10;
+    /** The requests are sent in up to so many steps. More time therefore lowers their rate, also for few clients. */
+    private static final long STEPS = 1_000;
+
+    private static final long MIN_INTERVAL_MS = 10;
+    private static final long MAX_INTERVAL_MS = 100;
 
     /** A client that cannot move reconnects after one to three times this delay. An EventSource keeps it for later breaks. */
     private static final long RECONNECT_MS = 250;
@@ -36,6 +39,15 @@ final class NodeClients {
             } else {
                 connection.dismiss(ThreadLocalRandom.current().nextLong(RECONNECT_MS, 3 * RECONNECT_MS));
             }
+        }
+    }
+
+    /** So many clients are asked in each interval. */
+    record Pace(long clients, long intervalMs) {
+
+        static Pace of(int clients, long withinMs) {
+            long intervalMs = Math.clamp(Math.ceilDiv(withinMs, STEPS), MIN_INTERVAL_MS, MAX_INTERVAL_MS);
+            return new Pace(Math.ceilDiv(clients, Math.max(1, withinMs / intervalMs)), intervalMs);
         }
     }
 
@@ -82,9 +94,9 @@ final class NodeClients {
         }
         Promise<Void> done = context.promise();
         Iterator<Client> rest = clients.iterator();
-        long perTick = Math.ceilDiv(clients.size(), Math.max(1, request.withinMs() / MAX_INTERVAL_MS));
-        context.setPeriodic(MAX_INTERVAL_MS, timer -> {
-            for (long i = 0; i < perTick && rest.hasNext() && !isCancelled.getAsBoolean(); i++) {
+        Pace pace = Pace.of(clients.size(), request.withinMs());
+        context.setPeriodic(pace.intervalMs, timer -> {
+            for (long i = 0; i < pace.clients && rest.hasNext() && !isCancelled.getAsBoolean(); i++) {
                 Client client = rest.next();
                 client.loop.runOnContext(there -> client.sendAway(request));
             }

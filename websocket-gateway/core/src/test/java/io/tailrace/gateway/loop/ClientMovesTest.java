@@ -146,6 +146,16 @@ final class ClientMovesTest {
     }
 
     @Test
+    void moreTimeLowersTheRateOfMovesForAnyNumberOfClients() {
+        assertThat(NodeClients.Pace.of(300, 10_000)).isEqualTo(new NodeClients.Pace(1, 10));
+        assertThat(NodeClients.Pace.of(300, 40_000)).isEqualTo(new NodeClients.Pace(1, 40));
+        assertThat(NodeClients.Pace.of(300, HOUR_MS)).isEqualTo(new NodeClients.Pace(1, 100));
+        assertThat(NodeClients.Pace.of(50_000, 10_000)).isEqualTo(new NodeClients.Pace(50, 10));
+        assertThat(NodeClients.Pace.of(50_000, 40_000)).isEqualTo(new NodeClients.Pace(50, 40));
+        assertThat(NodeClients.Pace.of(300, 0)).isEqualTo(new NodeClients.Pace(300, 10));
+    }
+
+    @Test
     void aClientThatStaysDoesNotPreventTheStop() {
         Node node = List.of(new Node(1), new Node(2)).getFirst();
         node.connect(true);
