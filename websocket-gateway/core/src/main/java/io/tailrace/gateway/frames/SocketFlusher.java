@@ -3,14 +3,7 @@ package io.tailrace.gateway.frames;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundBuffer;
-import io.netty.channel.unix.FileDescriptor;
-import io.netty.channel.unix.UnixChannel;
-import io.netty.handler.ssl.SslHandler;
 import io.tailrace.gateway.frames.SocketWriter.Departure;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -48,7 +41,8 @@ public final class SocketFlusher implements Runnable {
 
     private int end;
     private final ByteBuffer memory = ByteBuffer.allocateDirect(ROOM);
-    private final ByteBuf room = Unpooled.wrappedBuffer(memory);
+    private final ByteBuf room = Unpooled.wrappedBuffer(memory.duplicate());
+    private final ByteBuffer scratch = ByteBuffer.allocateDirect(DirectOutput.SCRATCH_BYTES);
     private boolean due;
 
     /** @param later runs a task on the event loop, after the tasks that are already queued */
@@ -107,40 +101,8 @@ public final class SocketFlusher implements Runnable {
         return room.clear();
     }
 
-    /**
-     * Returns the socket's file descriptor, for writes that bypass Netty. Returns null if the bytes must pass through
-     * the pipeline, as with TLS. Cache the result, because this searches the pipeline.
-     */
-    static @Nullable FileDescriptor directTo(ChannelHandlerContext socket) {
-        return socket.channel() instanceof UnixChannel plain
-                        && socket.pipeline().get(SslHandler.class) == null
-                ? plain.fd()
-                : null;
-    }
-
-    /**
-     * Writes the contents of the shared buffer to a socket, and closes the socket if that fails.
-     *
-     * @param direct the socket's file descriptor from {@link #directTo}, or null
-     */
-    void send(ChannelHandlerContext socket, @Nullable FileDescriptor direct) {
-        if (direct != null && isFree(socket)) {
-            try {
-                room.skipBytes(direct.write(memory, 0, room.writerIndex()));
-            } catch (IOException broken) {
-                ChannelFuture unused = socket.channel().close();
-                return;
-            }
-        }
-        if (room.isReadable()) {
-            ByteBuf kept = socket.alloc().directBuffer(room.readableBytes()).writeBytes(room);
-            ChannelFuture unused = socket.writeAndFlush(kept, socket.voidPromise());
-        }
-    }
-
-    /** Returns true if Netty has no unsent bytes for this socket, which a direct write would overtake. */
-    private static boolean isFree(ChannelHandlerContext socket) {
-        ChannelOutboundBuffer queue = socket.channel().unsafe().outboundBuffer();
-        return queue != null && queue.totalPendingWriteBytes() == 0;
+    /** Writes the contents of the shared buffer to a socket. */
+    void send(DirectOutput socket) {
+        socket.write(memory.clear().limit(room.writerIndex()), scratch);
     }
 }

@@ -6,7 +6,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.unix.FileDescriptor;
 import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.memory.ConnectionMemory;
 import io.tailrace.gateway.memory.GatewayMemory.Pressure;
@@ -88,7 +87,7 @@ public final class SocketWriter implements FrameWriter {
     private final SocketFlusher flusher;
     private final boolean binary;
     private final ChannelHandlerContext channel;
-    private final @Nullable FileDescriptor direct;
+    private final DirectOutput output;
     private final Runnable onDrained;
     private final BooleanSupplier mayWrite;
 
@@ -176,7 +175,7 @@ public final class SocketWriter implements FrameWriter {
         this.flusher = flusher;
         this.binary = binary;
         this.channel = socket.channel();
-        this.direct = SocketFlusher.directTo(channel);
+        this.output = new DirectOutput(channel);
         this.onDrained = onDrained;
         channel.channel().config().setWriteBufferWaterMark(QUEUE);
     }
@@ -335,7 +334,7 @@ public final class SocketWriter implements FrameWriter {
                         .writeBytes(body, body.readerIndex(), body.readableBytes());
             }
             try {
-                flusher.send(channel, direct);
+                flusher.send(output);
             } catch (OutOfMemoryError noBuffer) {
                 fail(noBuffer);
             }
