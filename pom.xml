@@ -96,7 +96,7 @@
     <micrometer.version>1.18.1</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
-    <!-- 1.1.10.13 falls back to a codec in Java if its native library does not load. Our checks of damaged batches have not met that codec. -->
+    <!-- 1.1.10.13 falls back to a codec in Java if its native library does not load. That codec is untested with damaged batches. -->
     <snappy.version>1.1.10.12</snappy.version>
     <aws.sdk.version>2.61.7</aws.sdk.version>
     <jose4j.version>0.9.7</jose4j.version>

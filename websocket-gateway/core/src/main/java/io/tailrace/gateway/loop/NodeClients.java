@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
 /** The long-lived connections of all event loops of a node. Its futures complete on the context that it was given. */
 final class NodeClients {
 
-    /** The requests are sent in up to so many steps. More time therefore lowers their rate, also for few clients. */
+    /** The number of intervals in the time limit. A longer limit therefore lowers the rate, also for few clients. */
     private static final long STEPS = 1_000;
 
     private static final long MIN_INTERVAL_MS = 10;
@@ -42,7 +42,7 @@ final class NodeClients {
         }
     }
 
-    /** So many clients are asked in each interval. */
+    /** The number of clients that are asked in each interval. */
     record Pace(long clients, long intervalMs) {
 
         static Pace of(int clients, long withinMs) {
