@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectOutput {
 
-    /** The plaintext of one TLS record. */
+    /** TLS limits the plaintext of a record to this size. Larger writes go through the pipeline. */
     private static final int MAX_PLAINTEXT_BYTES = 16 * 1024;
 
-    /** One TLS record fits into a buffer of this size, beside any message of the protocol that is due. */
+    /** The size of the scratch buffer. It holds an encrypted record, and a key update that the engine may send first. */
     public static final int SCRATCH_BYTES = 2 * MAX_PLAINTEXT_BYTES;
 
     private final ChannelHandlerContext socket;

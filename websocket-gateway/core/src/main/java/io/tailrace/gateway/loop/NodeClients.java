@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
 /** The long-lived connections of all event loops of a node. Its futures complete on the context that it was given. */
 final class NodeClients {
 
-    /** The number of intervals in the time limit. A longer limit therefore lowers the rate, also for few clients. */
+    /** The time limit is divided into this many intervals, so that a longer limit also slows the move of a few clients. */
     private static final long STEPS = 1_000;
 
     private static final long MIN_INTERVAL_MS = 10;
