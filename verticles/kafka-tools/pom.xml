@@ -18,5 +18,6 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-protocol</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cli</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-support</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>
