@@ -153,9 +153,9 @@
     <!-- The first compiler only: tests are over before the second has paid for itself, and it takes the core that brokers need.
          That flag shrinks the code cache to 48 MiB; the JVM would keep discarding compiled code, each time in a full collection. -->
     <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m ${test.jvm.start} -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED -Dtailrace.test.all=${test.all} ${test.failure.log} @{coverage.agent}</test.jvm.args>
-    <!-- The quick tests start a JVM for each module, which spends much of its life on page faults and on verifying the classes of libraries.
-         Only Linux knows huge pages. -->
-    <test.jvm.start>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.start>
+    <!-- The quick tests start a JVM for each module, which spends much of its life on page faults, on verifying the classes of libraries,
+         and on generating classes for reflection. A small young generation touches fewer pages. Only Linux knows huge pages. -->
+    <test.jvm.start>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xmn64m -Djdk.reflect.useNativeAccessorOnly=true</test.jvm.start>
     <!-- The output of each test class goes to target/*-reports/CLASS-output.txt. FailureLog prints the end of the log when a test fails. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <test.failure.log>-Djunit.jupiter.extensions.autodetection.enabled=${maven.test.redirectTestOutputToFile} -Djunit.jupiter.extensions.autodetection.include=io.tailrace.support.FailureLog</test.failure.log>
@@ -645,6 +645,7 @@
             <argLine>${test.jvm.args} --add-opens=java.base/sun.nio.ch=ALL-UNNAMED</argLine>
             <excludedGroups>${test.groups.excluded}</excludedGroups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+            <enablePropertiesElement>false</enablePropertiesElement>
             <statelessTestsetInfoReporter><disable>${test.quiet}</disable></statelessTestsetInfoReporter>
           </configuration>
         </plugin>
@@ -656,6 +657,7 @@
             <!-- Room for the brokers of several classes. More than one JVM would not do: Maven's own, which may be of 17, would load the classes. -->
             <argLine>${test.jvm.args} -Xmx3g</argLine>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+            <enablePropertiesElement>false</enablePropertiesElement>
             <statelessTestsetInfoReporter><disable>${test.quiet}</disable></statelessTestsetInfoReporter>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <groups>${test.groups}</groups>

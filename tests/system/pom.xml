@@ -88,11 +88,16 @@
 
   <profiles>
     <profile>
-      <!-- Compiles only the integration tests that have the tag "smoke"; SmokeListTest checks the list. Each other profile of this file turns this one off. -->
+      <!-- Does not compile the simulations and integration tests that a plain build does not run; SmokeListTest checks the lists.
+           Each other profile of this file turns this one off. -->
       <id>smoke</id>
       <activation>
         <activeByDefault>true</activeByDefault>
       </activation>
+      <properties>
+        <!-- Each of these classes has one node, and mostly waits for it. -->
+        <test.classes.at.a.time>6</test.classes.at.a.time>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -100,29 +105,20 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <testIncludes>
-                <include>%regex[(?!.*IT[.]java).*[.]java]</include>
-                <include>**/AccessIT.java</include>
-                <include>**/AdminIT.java</include>
-                <include>**/BackupIT.java</include>
-                <include>**/CommandsIT.java</include>
-                <include>**/ConsumerProtocolIT.java</include>
+                <include>%regex[(?!.*(IT|Cases|Benchmark)[.]java).*[.]java]</include>
                 <include>**/DataProtocolIT.java</include>
-                <include>**/EarlierBackupIT.java</include>
                 <include>**/EarlierDataIT.java</include>
                 <include>**/GatewayHttpIT.java</include>
                 <include>**/GatewayIT.java</include>
                 <include>**/GatewayKeysIT.java</include>
                 <include>**/GatewayShareIT.java</include>
-                <include>**/GroupRulesIT.java</include>
-                <include>**/MetricsIT.java</include>
-                <include>**/MirrorIT.java</include>
                 <include>**/PackagedJarIT.java</include>
                 <include>**/ProduceConsumeIT.java</include>
                 <include>**/ReactiveClientIT.java</include>
-                <include>**/SchemaRegistryIT.java</include>
-                <include>**/TieredStorageIT.java</include>
-                <include>**/TransactionsIT.java</include>
               </testIncludes>
+              <testExcludes>
+                <exclude>**/simulation/**</exclude>
+              </testExcludes>
             </configuration>
           </plugin>
         </plugins>
@@ -130,6 +126,7 @@
     </profile>
     <!-- These need all classes. -->
     <profile><id>lint</id></profile>
+    <profile><id>slow</id></profile>
     <profile>
       <id>cluster</id>
       <build>

@@ -41,9 +41,14 @@ final class Sources {
 
     /** Returns every text file except build output. */
     static List<Source> all() {
+        return in("");
+    }
+
+    /** Like {@link #all}, for one folder of the repository. */
+    static List<Source> in(String folder) {
         List<Source> sources = new ArrayList<>();
         try {
-            Files.walkFileTree(Golden.REPOSITORY, new SimpleFileVisitor<>() {
+            Files.walkFileTree(Golden.REPOSITORY.resolve(folder), new SimpleFileVisitor<>() {
                 @Override
                 public FileVisitResult preVisitDirectory(Path dir, BasicFileAttributes attributes) {
                     return GENERATED.contains(dir.getFileName().toString())
