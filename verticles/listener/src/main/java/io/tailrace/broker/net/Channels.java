@@ -54,10 +54,12 @@ public final class Channels {
             return;
         }
         ChannelFuture unused = channel.deregister().addListener(deregistered -> {
-            ChannelFuture unusedToo = loop.register(channel).addListener(registered -> {
-                HangUpWatch.ignoreHangUp(channel); // a registration resets this
+            // A registration makes the channel notice a hang-up again. The listener must undo that before the new loop
+            // polls, so it is added first.
+            ChannelFuture unusedToo = loop.register(channel.newPromise().addListener(registered -> {
+                HangUpWatch.ignoreHangUp(channel);
                 loop.execute(then);
-            });
+            }));
         });
     }
 
