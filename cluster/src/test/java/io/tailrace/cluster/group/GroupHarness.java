@@ -56,10 +56,10 @@ public class GroupHarness extends CoordinatorHarness<GroupRequest, GroupAnswer, 
         return GroupSettings.DEFAULT.offsetsRetentionMs();
     }
 
-    /** Lets time pass, with a heartbeat every five seconds. */
+    /** Lets time pass, with heartbeats at half of the shortest session timeout that the tests use. */
     public void advanceWhile(long durationMs, Runnable heartbeat) {
-        for (long ms = 0; ms < durationMs; ms += 5_000) {
-            advance(5_000);
+        for (long ms = 0; ms < durationMs; ms += 15_000) {
+            advance(15_000);
             heartbeat.run();
         }
     }
