@@ -137,6 +137,7 @@ final class DamageSimulationTest {
             ModelCluster copy = new ModelCluster(original.logs.copy(), store, random, () -> nowMs, retentionMs);
             copy.metadata.putAll(original.metadata);
             clusters.add(copy);
+            harmedMs.put(copy, nowMs); // it has written nothing of its folder
             if (random.nextBoolean()) {
                 original.restart(); // otherwise the copy is a snapshot of a running node
             }
