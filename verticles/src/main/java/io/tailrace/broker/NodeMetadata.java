@@ -204,7 +204,11 @@ final class NodeMetadata {
                         : new PreviousRun(
                                 CleanShutdown.read(dir, directoryIds), CleanShutdown.readRunning(dir, directoryIds)))
                 .compose(previous -> plane.register(
-                        endpoints(config.listeners().bound()), config.node().rack(), previous, REGISTRATION_TIMEOUT_MS))
+                        endpoints(config.listeners().bound()),
+                        config.node().rack(),
+                        previous,
+                        // The session of this node's previous process may have to expire first.
+                        REGISTRATION_TIMEOUT_MS + config.cluster().liveness().sessionTimeoutMs()))
                 .compose(registered -> vertx.executeBlocking(() -> {
                     CleanShutdown.forget(dir);
                     if (syncsByDefault) {
