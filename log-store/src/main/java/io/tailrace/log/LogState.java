@@ -15,11 +15,9 @@ import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.UnloadedLog;
-import io.tailrace.log.segment.SegmentFiles;
-import io.tailrace.log.segment.SegmentListing;
+import io.tailrace.log.segment.DeletedSegments;
 import io.tailrace.log.segment.Segments;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
@@ -440,10 +438,9 @@ final class LogState {
      */
     private void onLaterStart(long foundStart) {
         boolean wereDeleted = isUnrecovered()
-                && Arrays.stream(new SegmentListing(shard.resources().disk(), files.directory())
-                                .offsets(SegmentFiles.LOG + SegmentFiles.DELETED))
-                        .anyMatch(baseOffset -> baseOffset >= logStartOffset && baseOffset < foundStart);
+                && DeletedSegments.overlap(shard.resources(), files.directory(), logStartOffset, foundStart);
         if (wereDeleted) {
+            shard.movedStarts().put(partition, foundStart);
             shard.requestCheckpoint(partition);
         } else {
             startBeforeLoss = orderedStartOffset();

@@ -327,7 +327,9 @@ final class LogTickets {
         long recoveryPoint = Math.min(endOffset, syncs.syncedEndOffset());
         // A changed log start offset also needs a truncation note, because no checkpoint may have the new offset yet.
         boolean restarts = endOffset < startOffset || startOffset != state.logStartOffset();
-        if (leavesJournal || recoveryPoint < syncs.checkpointed() || restarts) {
+        // Until a checkpoint has the start, only the name of the first segment records it.
+        boolean dropsStart = endOffset == startOffset && !state.log().isStartDurable();
+        if (leavesJournal || recoveryPoint < syncs.checkpointed() || restarts || dropsStart) {
             files.noteTruncation(new TruncationNote(shard.checkpointSequence(), recoveryPoint, startOffset, floor));
             syncs.truncationNoted();
         }

@@ -80,6 +80,52 @@ class LostStartTest {
     }
 
     @Test
+    void retentionLosesNothingIfTheCheckpointedStartIsInsideASegment() {
+        log.truncateTo(2);
+        Logs.append(log, Batches.of(200, "v", "v"));
+        Logs.commit(shard);
+        Logs.append(log, Batches.of(400, "v"));
+        Logs.commit(shard);
+        log.advanceLogStart(3);
+        restart(false);
+        assertThat(log.deleteOldSegments(1_250, 5)).isEqualTo(3);
+
+        restart(true);
+
+        assertThat(log.orderedStartOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void segmentsThatEndAtTheCheckpointedStartDoNotExplainRemovedOnes() {
+        assertThat(log.deleteOldSegments(1_150, 5)).isEqualTo(2);
+        Logs.commit(shard);
+
+        restart(true, "00000000000000000002.log");
+
+        assertThat(log.logStartOffset()).isEqualTo(3);
+        assertThat(log.orderedStartOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void aTruncationToAStartThatNoCheckpointHasSurvivesAPowerCut() {
+        restart(false);
+        Logs.append(log, Batches.of(500, "v"));
+        Logs.commit(shard);
+        assertThat(log.deleteOldSegments(1_450, 6)).isEqualTo(5);
+        log.truncateTo(5);
+        // The old segment's new name has reached the disk, but the empty segment has not.
+        disk.delete(DATA.resolve("t-0").resolve("00000000000000000005.log"));
+        disk.syncDirectory(DATA.resolve("t-0"));
+
+        disk = disk.afterCrash(new Random(1));
+        log = Logs.open(disk, DATA, CONFIG).partition(PARTITION).orElseThrow();
+
+        assertThat(log.logEndOffset()).isEqualTo(5);
+        assertThat(log.isOnline()).isTrue();
+        assertThat(log.orderedStartOffset()).isEqualTo(5);
+    }
+
+    @Test
     void truncatedSegmentsDoNotExplainRemovedOnes() {
         restart(false);
         log.truncateTo(1);
