@@ -318,11 +318,11 @@ class ClusterGroupsIT {
                 cluster.eventually(
                         () -> assertThat(coordinator(admin, group).id()).isEqualTo(to));
                 fleet.untilSharedEvenly("after move " + move, 200);
-                fleet.checkCommits();
+                fleet.recordCommits();
             }
             fleet.stopProducing();
             fleet.untilAllIsRead("at the end");
-            fleet.checkCommits();
+            fleet.recordCommits();
         } catch (AssertionError e) {
             throw new AssertionError(cluster.outputs(), e);
         }
@@ -377,7 +377,7 @@ class ClusterGroupsIT {
             cluster.kill(killed);
 
             fleet.untilSharedEvenly("after the kill", 300);
-            fleet.checkCommits();
+            fleet.recordCommits();
             cluster.eventually(() -> {
                 ConsumerGroupDescription after = describe(admin, group);
                 assertThat(after.coordinator().id()).isNotEqualTo(killed);
@@ -387,7 +387,7 @@ class ClusterGroupsIT {
             fleet.untilSharedEvenly("one more has joined at the new coordinator", 100);
             fleet.stopProducing();
             fleet.untilAllIsRead("at the end");
-            fleet.checkCommits();
+            fleet.recordCommits();
             cluster.start(killed, SETTINGS);
             cluster.eventually(() -> {
                 for (int partition = 0; partition < PARTITIONS; partition++) {

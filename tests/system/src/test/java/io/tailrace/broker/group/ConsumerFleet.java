@@ -167,7 +167,6 @@ final class ConsumerFleet implements AutoCloseable {
         int goal = history.readCount() + more;
         until(when + ": work goes on", () -> history.readCount() >= goal);
         assertThat(wrongs).as(when).isEmpty();
-        assertThat(history.anomaliesSoFar()).as(when).isEmpty();
     }
 
     /** Call this after {@link #stopProducing}. */
@@ -196,8 +195,8 @@ final class ConsumerFleet implements AutoCloseable {
         }
     }
 
-    /** Checks that the stored offsets are not behind the acknowledged commits. */
-    void checkCommits() throws Exception {
+    /** Records the stored offsets. {@link #close} fails if they were behind the acknowledged commits. */
+    void recordCommits() throws Exception {
         try (Admin admin = admin()) {
             long beganMs = history.nowMs();
             Map<TopicPartition, OffsetAndMetadata> stored = admin.listConsumerGroupOffsets(group)
@@ -208,9 +207,9 @@ final class ConsumerFleet implements AutoCloseable {
                 history.add(new Committed(group, partition, found == null ? -1 : found.offset(), beganMs));
             }
         }
-        assertThat(history.anomaliesSoFar()).isEmpty();
     }
 
+    /** Judges the whole history. Under load, each such pass would make the history longer for the next one. */
     @Override
     public void close() {
         try {
@@ -220,6 +219,7 @@ final class ConsumerFleet implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(stop);
         }
+        assertThat(history.anomaliesSoFar()).isEmpty();
     }
 
     /** A consumer on a thread of its own, which commits its position. */

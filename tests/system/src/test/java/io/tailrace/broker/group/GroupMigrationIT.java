@@ -44,7 +44,7 @@ class GroupMigrationIT {
 
             fleet.stopProducing();
             fleet.untilAllIsRead("after");
-            fleet.checkCommits();
+            fleet.recordCommits();
         }
     }
 

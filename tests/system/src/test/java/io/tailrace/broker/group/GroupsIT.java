@@ -71,7 +71,7 @@ class GroupsIT {
 
             fleet.stopProducing();
             fleet.untilAllIsRead("at the end");
-            fleet.checkCommits();
+            fleet.recordCommits();
             fleet.leave(fleet.members());
             try (Admin admin = node.admin()) {
                 assertThat(admin.describeConsumerGroups(List.of(ConsumerFleet.GROUP))
@@ -98,7 +98,7 @@ class GroupsIT {
             fleet.untilSharedEvenly("all have joined", 200);
             fleet.stopProducing();
             fleet.untilAllIsRead("at the end");
-            fleet.checkCommits();
+            fleet.recordCommits();
         }
     }
 
@@ -120,14 +120,14 @@ class GroupsIT {
                 node.kill();
                 node = NodeProcess.launch(data, port, SETTINGS);
                 fleet.untilSharedEvenly("after kill " + kill, 100);
-                fleet.checkCommits();
+                fleet.recordCommits();
                 fleet.leave(List.of(extra));
                 // Else it might be back after the next kill, and the others wait for it until its session ends.
                 fleet.untilSharedEvenly("the last to join has left", 0);
             }
             fleet.stopProducing();
             fleet.untilAllIsRead("after " + KILLS + " kills");
-            fleet.checkCommits();
+            fleet.recordCommits();
         } finally {
             node.close();
         }
