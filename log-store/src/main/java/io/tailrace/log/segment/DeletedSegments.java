@@ -6,14 +6,14 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.OptionalLong;
 
-/** Examines the segments that a log has deleted, and whose files still await their removal. */
+/** Reads the {@code *.log.deleted} files, which remain until {@code file.delete.delay.ms} has passed. */
 public final class DeletedSegments {
 
     private static final String SUFFIX = SegmentFiles.LOG + SegmentFiles.DELETED;
 
     private DeletedSegments() {}
 
-    /** Returns true if such a segment has offsets in {@code [from, to)}. */
+    /** Returns true if a deleted segment has offsets in {@code [from, to)}. */
     public static boolean overlap(ShardResources resources, Path directory, long from, long to) {
         OptionalLong last = Arrays.stream(new SegmentListing(resources.disk(), directory).offsets(SUFFIX))
                 .filter(baseOffset -> baseOffset < to)

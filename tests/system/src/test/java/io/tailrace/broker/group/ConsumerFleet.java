@@ -209,7 +209,7 @@ final class ConsumerFleet implements AutoCloseable {
         }
     }
 
-    /** Judges the whole history. Under load, each such pass would make the history longer for the next one. */
+    /** Stops all clients, and then checks the history. That check is too slow to repeat while the producer writes. */
     @Override
     public void close() {
         try {
