@@ -225,8 +225,7 @@ public final class LogPrefix {
             addEpochs(loaded.epochs(), start);
             state.tickets().epochsRewritten(loaded.epochs());
             state.startAt(start);
-            state.shard().movedStarts().put(state.partition(), start);
-            state.shard().requestCheckpoint(state.partition());
+            state.shard().startMoved(state.partition(), start);
             assert state.checkInvariants();
             return Outcome.PREPENDED;
         });

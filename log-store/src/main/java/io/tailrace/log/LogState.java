@@ -440,8 +440,7 @@ final class LogState {
         boolean wereDeleted = isUnrecovered()
                 && DeletedSegments.overlap(shard.resources(), files.directory(), logStartOffset, foundStart);
         if (wereDeleted) {
-            shard.movedStarts().put(partition, foundStart);
-            shard.requestCheckpoint(partition);
+            shard.startMoved(partition, foundStart);
         } else {
             startBeforeLoss = orderedStartOffset();
         }

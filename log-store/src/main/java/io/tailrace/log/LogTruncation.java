@@ -123,8 +123,7 @@ record LogTruncation(LogState state, Staging staging) {
             state.startAt(offset);
             loaded.producers().onLogStart(offset);
             loaded.epochs().truncateFromStart(offset);
-            state.shard().movedStarts().put(state.partition(), offset);
-            state.shard().requestCheckpoint(state.partition());
+            state.shard().startMoved(state.partition(), offset);
         }
     }
 

@@ -134,6 +134,12 @@ final class ShardState {
         return movedStarts;
     }
 
+    /** Notes a log start offset that no checkpoint has, and requests one. */
+    void startMoved(TopicPartition partition, long offset) {
+        movedStarts.put(partition, offset);
+        requestCheckpoint(partition);
+    }
+
     /** Returns the partitions that requested a checkpoint since the last one. */
     Set<TopicPartition> changed() {
         return changed;
