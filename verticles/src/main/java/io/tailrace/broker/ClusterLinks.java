@@ -20,6 +20,11 @@ public interface ClusterLinks {
     /** Creates this node's replica of the metadata log, without starting it. */
     MetadataLog metadataLog(MetaProperties directory);
 
+    /** Returns the directory id under which the metadata log knows this node. A change of {@code log.dirs} keeps it. */
+    default String voterId(MetaProperties directory) {
+        return directory.directoryId();
+    }
+
     ReplicaTransport replicaTransport(Vertx vertx);
 
     /** Opens a connection to the store of tiered topics. */

@@ -122,7 +122,8 @@ final class ClusterPort implements ClusterLinks {
         return joined().or(storage::lineage).map(Lineage::toString).orElse(directory.clusterId());
     }
 
-    private String voterId(MetaProperties directory) {
+    @Override
+    public String voterId(MetaProperties directory) {
         return storage.voterId().orElse(directory.directoryId());
     }
 

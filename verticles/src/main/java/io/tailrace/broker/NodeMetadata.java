@@ -207,8 +207,9 @@ final class NodeMetadata {
                         endpoints(config.listeners().bound()),
                         config.node().rack(),
                         previous,
-                        // The session of this node's previous process may have to expire first.
-                        REGISTRATION_TIMEOUT_MS + config.cluster().liveness().sessionTimeoutMs()))
+                        // The previous process may have to be fenced first, which takes up to two sessions.
+                        REGISTRATION_TIMEOUT_MS
+                                + 2 * config.cluster().liveness().sessionTimeoutMs()))
                 .compose(registered -> vertx.executeBlocking(() -> {
                     CleanShutdown.forget(dir);
                     if (syncsByDefault) {
@@ -273,7 +274,7 @@ final class NodeMetadata {
                         config.node().stores(),
                         RemoteStorageConfigKeys.of(config).isPresent()),
                 Optional.of(Incarnation.of(
-                        locked.directoryId(), ThreadLocalRandom.current().nextLong())),
+                        links.voterId(locked), ThreadLocalRandom.current().nextLong())),
                 config.cluster().liveness(),
                 config.internalTopics(),
                 new ControllerConfig.Scaling(

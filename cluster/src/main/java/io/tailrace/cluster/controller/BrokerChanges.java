@@ -28,7 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
  * A second process may not register under the id of an unfenced node, unless the earlier process must be dead. That is
  * certain in two cases. One is the controller's own node, because the running process holds the lock on its data
  * directory. The other is a node that has never sent a heartbeat to this controller, if the new process has the same
- * data directory ({@link Incarnation}), or the note of its clean shutdown.
+ * data directory ({@link Incarnation}).
  *
  * <p>A node leaves the ISR after an unclean shutdown, which the controller detects because the node does not report its
  * previous broker epoch (KIP-966). It stays eligible only if it has kept its logs ({@link NodeMoves#crashed}).
@@ -98,13 +98,11 @@ public final class BrokerChanges {
 
     /**
      * Returns true if the registered process has ended without being fenced, as after a restart of all nodes. That is
-     * the case if it has sent no heartbeat to this controller, and the new process uses the same data directory. The
-     * incarnation names only the first of {@code log.dirs}; the note of a clean shutdown also holds for another order.
+     * the case if it has sent no heartbeat to this controller, and the new process uses the same data directory.
      */
     private boolean hasEnded(BrokerImage before, RegisterBroker request) {
         return !sessions.wasHeard(request.nodeId())
-                && (before.epoch() == request.previousBrokerEpoch()
-                        || Incarnation.haveSameDirectory(before.incarnationId(), request.incarnationId()));
+                && Incarnation.haveSameDirectory(before.incarnationId(), request.incarnationId());
     }
 
     /** Updates the endpoints of a running node, and keeps the rest of its registration. */

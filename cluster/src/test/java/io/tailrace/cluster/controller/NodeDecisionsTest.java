@@ -104,18 +104,6 @@ class NodeDecisionsTest {
     }
 
     @Test
-    void takesANodeThatStoppedCleanlyAtOnceAlsoWithAnotherFirstDirectory() {
-        runs(2, "directory");
-        leadAgain();
-        Uuid incarnation = Incarnation.of("added directory", ++starts);
-
-        harness.ask(new RegisterBroker(
-                2, incarnation, ControllerHarness.CLUSTER, List.of(), Optional.empty(), epoch(2), Map.of()));
-
-        assertThat(harness.broker(2).incarnationId()).isEqualTo(incarnation);
-    }
-
-    @Test
     void refusesASecondStartOfANodeThatItsControllerHears() {
         runs(2, "directory");
         leadAgain();
