@@ -20,17 +20,21 @@ public final class DiskLatency {
 
     private final long[] samples = new long[SAMPLES];
     private final long hungMs;
+    private final long maxStallMs;
     private int newest;
     private long startedMs = Long.MIN_VALUE / 2;
     private boolean isProbing;
     private boolean isWithdrawn;
     private long checkedMs;
+    private long stallMs;
+    private long stallSeenMs;
 
     /** The time for which only this disk was unhealthy. It shrinks again while others are unhealthy too. */
     private long aloneMs;
 
     public DiskLatency(Timeouts timeouts) {
         hungMs = timeouts.diskMs();
+        maxStallMs = timeouts.sharedStallMs();
     }
 
     /** Returns true if the next probe is due. The caller must then run it, and call {@link #probed}. */
@@ -64,6 +68,21 @@ public final class DiskLatency {
         long[] sorted = samples.clone();
         Arrays.sort(sorted);
         return sorted[SAMPLES / 2];
+    }
+
+    /**
+     * Returns the length of a stall of this disk or of most voters' disks, or 0. The result outlasts the stall by the
+     * timeout of a disk, because other disks may recover later.
+     *
+     * @param majorityMs see {@link VoterReports#majorityDiskMs}
+     */
+    public long recentStallMs(long majorityMs, long nowMs) {
+        long slowestMs = Math.max(currentMs(nowMs), majorityMs);
+        if (slowestMs >= stallMs || nowMs - stallSeenMs > hungMs) {
+            stallMs = slowestMs;
+            stallSeenMs = nowMs;
+        }
+        return stallMs < HEALTHY_MS ? 0 : Math.min(stallMs, maxStallMs);
     }
 
     /**

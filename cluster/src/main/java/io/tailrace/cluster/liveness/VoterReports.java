@@ -9,6 +9,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -57,10 +58,16 @@ public final class VoterReports {
 
     /** Returns true if the disks of a majority of the voters respond within {@code maxDiskMs}. */
     public boolean hasHealthyMajority(List<Integer> voters, long maxDiskMs, long nowMs) {
+        return majorityDiskMs(voters, nowMs).orElse(maxDiskMs) < maxDiskMs;
+    }
+
+    /** Returns the time within which the disks of a majority of the voters respond, or empty if too few have reported. */
+    public OptionalLong majorityDiskMs(List<Integer> voters, long nowMs) {
         return current(voters, nowMs)
-                        .filter(it -> it.reply.diskMs() < maxDiskMs)
-                        .count()
-                > voters.size() / 2;
+                .mapToLong(it -> it.reply.diskMs())
+                .sorted()
+                .skip(voters.size() / 2)
+                .findFirst();
     }
 
     /**

@@ -30,6 +30,11 @@ public interface MetadataView {
         return Lease.HELD;
     }
 
+    /** See {@link io.tailrace.cluster.liveness.DiskLatency#recentStallMs}. */
+    default long recentStallMs() {
+        return 0;
+    }
+
     /** Reports that a node has not responded to a request, so that this node tests the link to it. */
     default void requestFailed(int nodeId) {}
 

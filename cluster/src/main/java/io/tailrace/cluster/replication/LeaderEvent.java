@@ -136,6 +136,13 @@ public sealed interface LeaderEvent<T> {
      * A periodic tick. The host must send it about twice per {@code replica.lag.time.max.ms}.
      *
      * @param logEndOffset of the local log
+     * @param stallMs the length of a recent stall of the leader's disk or of the metadata log. It does not count as lag,
+     *     because the removal of a follower would have let no append commit sooner.
      */
-    record Ticked<T>(long logEndOffset) implements LeaderEvent<T> {}
+    record Ticked<T>(long logEndOffset, long stallMs) implements LeaderEvent<T> {
+
+        public Ticked(long logEndOffset) {
+            this(logEndOffset, 0);
+        }
+    }
 }

@@ -340,7 +340,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             case LeaderEvent.Elected<T> elected -> onElected(elected, nowMs);
             case LeaderEvent.ReplicasChanged<T> changed -> onReplicasChanged(changed.replicas(), nowMs);
             case LeaderEvent.AlterIsrAnswered<T> answered -> onAlterIsrAnswered(answered, nowMs);
-            case LeaderEvent.Ticked<T> ticked -> onTicked(ticked.logEndOffset(), nowMs);
+            case LeaderEvent.Ticked<T> ticked -> onTicked(ticked.logEndOffset(), ticked.stallMs(), nowMs);
             case LeaderEvent.Resigned<T> resigned -> onResigned(resigned);
             case LeaderEvent.WriteFailed<T> failed -> onWriteFailed(failed);
             case LeaderEvent.Expired<T> expired -> refuseWaiting(expired.ticket(), Errors.REQUEST_TIMED_OUT);
@@ -603,7 +603,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
     }
 
-    private List<LeaderEffect<T>> onTicked(long logEndOffset, long nowMs) {
+    private List<LeaderEffect<T>> onTicked(long logEndOffset, long stallMs, long nowMs) {
         if (!leading) {
             return List.of();
         }
@@ -616,7 +616,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             effects.add(proposal());
         } else if (!inSync.isPending()) {
             List<Integer> lagging = inSync.committed().stream()
-                    .filter(replica -> isLagging(followers.get(replica), logEndOffset, nowMs))
+                    .filter(replica -> isLagging(followers.get(replica), logEndOffset, nowMs - stallMs))
                     .toList();
             if (!lagging.isEmpty()) {
                 inSync.proposeWithout(lagging);

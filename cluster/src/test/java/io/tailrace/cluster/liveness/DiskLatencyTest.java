@@ -26,6 +26,25 @@ class DiskLatencyTest {
     }
 
     @Test
+    void remembersAStallForTheTimeoutOfADisk() {
+        latency.startProbe(0);
+        assertThat(latency.recentStallMs(0, 900)).isZero();
+        assertThat(latency.recentStallMs(0, 12_000)).isEqualTo(12_000);
+        latency.probed(12_000, 12_000);
+        latency.startProbe(12_000);
+        latency.probed(3, 12_003);
+
+        assertThat(latency.recentStallMs(0, 16_000)).isEqualTo(12_000);
+        assertThat(latency.recentStallMs(0, 16_001)).isZero();
+    }
+
+    @Test
+    void reportsAStallOfMostVotersUpToTheLimit() {
+        assertThat(latency.recentStallMs(12_000, 12_000)).isEqualTo(12_000);
+        assertThat(latency.recentStallMs(60_000, 60_000)).isEqualTo(30_000);
+    }
+
+    @Test
     void staysIfTheOtherDisksAreNoBetter() {
         latency.startProbe(0);
 

@@ -84,6 +84,17 @@ class UnsyncedFollowersTest {
         assertThat(leader.highWatermark()).isEqualTo(10);
     }
 
+    @Test
+    void aSharedStallDoesNotCountAsLag() {
+        elect(replicas(0, ALL, 1, NONE));
+        fetch(2, 10, 4);
+        fetch(3, 4, 4);
+
+        assertThat(leader.step(new LeaderEvent.Ticked<>(10, 5_000), 35_000)).isEmpty();
+        assertThat(leader.step(new LeaderEvent.Ticked<>(10, 5_000), 35_001))
+                .containsExactly(new AlterIsr<>(0, 0, List.of(new LeaderEffect.InSyncReplica(1, 7))));
+    }
+
     /** The records of a topic without syncs keep a follower fetching while its sync hangs. */
     @Test
     void aFollowerThatKeepsFetchingButNeverSyncsLeavesTheIsr() {

@@ -105,6 +105,7 @@ public final class ControlPlane {
         this.detector = new FailureDetector(vertx, this.config, heartbeatMs, images, log, evidence, verticle);
         images.voters(log::voterIds);
         images.lease(detector::lease);
+        images.recentStallMs(detector::recentStallMs);
         images.onRequestFailed(detector::requestFailed);
     }
 

@@ -107,6 +107,7 @@ public final class FailureDetector {
     private volatile boolean expectsAnswers;
     private volatile long heldMs = SteadyClock.nowMs();
     private volatile long diskMs;
+    private volatile long recentStallMs;
     private volatile boolean hasHeld;
 
     private volatile long expiresMs = LeaseHolder.NEVER;
@@ -257,6 +258,10 @@ public final class FailureDetector {
     /** Returns the median duration of the last disk probes. */
     public long syncMs() {
         return diskMs;
+    }
+
+    long recentStallMs() {
+        return recentStallMs;
     }
 
     /** Returns the term of the metadata log. */
@@ -446,6 +451,8 @@ public final class FailureDetector {
                 diskMs = latency.typicalMs();
             });
         }
+        recentStallMs =
+                latency.recentStallMs(reports.majorityDiskMs(voters, nowMs).orElse(0), runningMs);
         boolean withdraws = latency.shouldWithdraw(() -> canBeReplaced(nowMs, runningMs), runningMs);
         if (withdraws || isWithdrawn) {
             holder.withdraw(nowMs);

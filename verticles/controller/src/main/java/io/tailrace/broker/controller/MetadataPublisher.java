@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
@@ -33,6 +34,7 @@ public final class MetadataPublisher implements MetadataView {
     private volatile Optional<MoveProgress> moves = Optional.empty();
     private volatile Supplier<List<Integer>> voters = List::of;
     private volatile Supplier<Lease> lease = () -> Lease.HELD;
+    private volatile LongSupplier recentStallMs = () -> 0;
     private volatile IntConsumer failedRequests = nodeId -> {};
     private volatile Published newest = new Published(LogPosition.START, ClusterImage.empty(""));
 
@@ -54,6 +56,15 @@ public final class MetadataPublisher implements MetadataView {
 
     void lease(Supplier<Lease> source) {
         lease = source;
+    }
+
+    @Override
+    public long recentStallMs() {
+        return recentStallMs.getAsLong();
+    }
+
+    void recentStallMs(LongSupplier source) {
+        recentStallMs = source;
     }
 
     void lossShared(boolean isShared) {

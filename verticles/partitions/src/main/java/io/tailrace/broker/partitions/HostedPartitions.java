@@ -430,8 +430,9 @@ final class HostedPartitions {
     /** Retries failed opens, and lets leaders check their followers for lag. */
     void tick(long nowMs) {
         runner.feed(new RoleEvent.Ticked(), nowMs);
+        long stallMs = metadata.recentStallMs();
         for (HostedPartition hosted : followed) {
-            leaders.step(hosted, new LeaderEvent.Ticked<>(hosted.log().logEndOffset()), nowMs);
+            leaders.step(hosted, new LeaderEvent.Ticked<>(hosted.log().logEndOffset(), stallMs), nowMs);
         }
         for (HostedPartition hosted :
                 followed.stream().filter(it -> it.coverage().mustYield()).toList()) {
