@@ -117,20 +117,29 @@ final class Leadership {
      * replicas stay so until the leader shows that it runs, which it must do before it commits ({@link IsrChanges}).
      */
     static Optional<PartitionImage> fenced(PartitionImage before, int node, Rules rules) {
-        List<Integer> eligible = union(before.isr(), before.elr());
-        return without(before, node, false, rules)
-                .map(after -> before.late().isEmpty() && eligible.contains(after.leader())
-                        ? after.withElr(minus(intersect(eligible, after.replicas()), after.isr()), after.lastKnownElr())
-                        : after);
+        return without(before, node, false, rules).map(after -> keepEligible(before, after, Set.of()));
+    }
+
+    /** Returns the partition after {@code node} has crashed and may have lost records, or empty if nothing changes. */
+    static Optional<PartitionImage> crashed(PartitionImage before, int node, Rules rules) {
+        return without(before, node, true, rules)
+                .map(after -> rules.heard().test(after.leader()) ? after : keepEligible(before, after, Set.of(node)));
+    }
+
+    private static PartitionImage keepEligible(PartitionImage before, PartitionImage after, Set<Integer> crashed) {
+        List<Integer> eligible = minus(union(before.isr(), before.elr()), crashed);
+        return before.late().isEmpty() && eligible.contains(after.leader())
+                ? after.withElr(minus(intersect(eligible, after.replicas()), after.isr()), after.lastKnownElr())
+                : after;
     }
 
     /**
      * Returns the partition after {@code node} has crashed and kept its synced records, or empty if nothing changes.
      *
      * <p>After a power cut, the other members of the ISR may never return. So unless one of them is known to run, the
-     * partition has no leader until one is heard or all are fenced. Nothing is committed meanwhile, which keeps the node
-     * in the ELR whatever {@code min.insync.replicas} is. A leader that does run cannot commit either, because it still
-     * waits for this node.
+     * node stays in the ELR whatever {@code min.insync.replicas} is, and nothing is committed. If the node has led, the
+     * partition has no leader until another member is heard or all are fenced. Any other leader stays, because it may
+     * hold its lease.
      */
     static Optional<PartitionImage> restarted(PartitionImage before, int node, Rules rules) {
         if (!before.late().isEmpty()) {
@@ -141,6 +150,9 @@ final class Leadership {
         }
         List<Integer> others = minus(before.isr(), Set.of(node));
         boolean isContinued = others.stream().anyMatch(rules.active().and(rules.heard())::test);
+        if (!isContinued && before.leader() != node && rules.awaitsLeader(before)) {
+            return fenced(before, node, rules);
+        }
         PartitionImage from = isContinued ? before : before.withLeader(PartitionImage.NO_LEADER);
         return changed(before, next(from, others, Set.of(), rules.without(node)));
     }

@@ -119,7 +119,7 @@ public final class NodeMoves {
         change(
                 byIntact.getOrDefault(false, List.of()),
                 draft,
-                (partition, rules) -> Leadership.without(partition, node, true, rules));
+                (partition, rules) -> Leadership.crashed(partition, node, rules));
     }
 
     /** Removes a stopping node from the ISRs in which it follows, and begins to hand over its leaderships. */

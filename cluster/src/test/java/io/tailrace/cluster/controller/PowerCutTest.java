@@ -34,7 +34,7 @@ final class PowerCutTest {
 
         restart(1, true);
         restart(2, true);
-        assertThat(harness.partition().leader()).isEqualTo(PartitionImage.NO_LEADER);
+        assertThat(harness.partition().leader()).isEqualTo(first == 3 ? 3 : PartitionImage.NO_LEADER);
         fenceNode3();
 
         assertThat(harness.partition().leader()).isIn(1, 2);
@@ -132,7 +132,7 @@ final class PowerCutTest {
 
     @Test
     void aNodeThatHasKeptRunningLeadsAtItsFirstHeartbeatAndEndsTheEligibilityOfTheOthers() {
-        harness.place(1, 3, 2, 1);
+        harness.place(1, 1, 2, 3);
         cutPower();
         restart(1, true);
         restart(2, true);
@@ -145,13 +145,17 @@ final class PowerCutTest {
 
     @Test
     void aPreferredElectionWaitsForANodeThatIsKnownToRun() {
-        harness.place(2, 3, 2, 1);
+        harness.place(2, 3, 1, 2);
+        fenceNode3();
+        heartbeat(3);
+        harness.alter(1, harness.inSync(new Integer[] {3, 1, 2}));
         cutPower();
         restart(1, true);
 
         harness.ask(new ElectLeaders(false, Optional.of(List.of(new TopicPartition("t", 0)))));
 
         assertThat(harness.partition().leader()).isEqualTo(PartitionImage.NO_LEADER);
+        assertThat(harness.partition().isr()).containsExactly(3, 2);
         assertThat(harness.partition().elr()).containsExactly(1);
     }
 
@@ -165,6 +169,32 @@ final class PowerCutTest {
 
         assertThat(harness.partition().leaderEpoch()).isZero();
         assertThat(harness.partition().isr()).containsExactly(3, 1);
+    }
+
+    @Test
+    void aLeaderThatMayHoldItsLeaseIsNotReplacedWhenAFollowerRestarts() {
+        harness.place(2, 3, 2, 1);
+        cutPower();
+
+        restart(1, true);
+        heartbeat(2);
+
+        assertThat(harness.partition().leader()).isEqualTo(3);
+        assertThat(harness.partition().leaderEpoch()).isZero();
+        assertThat(harness.partition().elr()).containsExactly(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,2,3", "2,3,1", "3,2,1"})
+    void aReplicaWithoutItsLogsLeavesAnEarlierSurvivorEligible(int first, int second, int third) {
+        harness.place(1, first, second, third);
+        cutPower();
+
+        restart(1, true);
+        restart(2, false);
+        fenceNode3();
+
+        assertThat(harness.partition().leader()).isEqualTo(1);
     }
 
     private void cutPower() {
