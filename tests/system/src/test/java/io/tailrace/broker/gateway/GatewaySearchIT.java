@@ -154,6 +154,7 @@ final class GatewaySearchIT {
         assertThat(listed("last=2&filter=" + URLEncoder.encode("{\"key\":\"k77\"}", UTF_8)))
                 .containsExactly(RECORDS - 2L * SAME_KEY + 77, RECORDS - SAME_KEY + 77L);
         assertThat(get("found", "last=0").statusCode()).isEqualTo(400);
+        assertThat(get("found", "last=1001").body()).contains("last", "from 1 to 1000");
         assertThat(get("found", "timestamp=yesterday").body()).contains("2026-12-22T12:00:00Z");
     }
 

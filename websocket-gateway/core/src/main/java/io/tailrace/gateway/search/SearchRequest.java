@@ -66,6 +66,14 @@ public record SearchRequest(
         return new SearchRequest(other, text, newestFirst, limit, partitions, rest, preview, binary, decode);
     }
 
+    /** Returns the number of records that the named field asks for, if one response may have so many. */
+    public static long checkLimit(String field, long limit) {
+        if (limit < 1 || limit > MAX_LIMIT) {
+            throw new BadFrameException("\"" + field + "\" must be from 1 to " + MAX_LIMIT);
+        }
+        return limit;
+    }
+
     /** Parses the JSON body of a search request. */
     public static SearchRequest parse(String text) {
         JsonFields fields = text.isBlank() ? JsonFields.parse("{}") : JsonFields.parse(text);
@@ -74,10 +82,7 @@ public record SearchRequest(
         if (!Set.of("newest", "oldest").contains(order)) {
             throw new BadFrameException("\"order\" must be \"newest\" or \"oldest\"");
         }
-        long limit = fields.number("limit", DEFAULT_LIMIT);
-        if (limit < 1 || limit > MAX_LIMIT) {
-            throw new BadFrameException("\"limit\" must be from 1 to " + MAX_LIMIT);
-        }
+        long limit = checkLimit("limit", fields.number("limit", DEFAULT_LIMIT));
         long preview = fields.number("preview", WHOLE);
         if (preview < 1 || preview > MAX_PREVIEW_BYTES && fields.has("preview")) {
             throw new BadFrameException("\"preview\" must be from 1 to " + MAX_PREVIEW_BYTES);

@@ -280,10 +280,11 @@ final class RecordsResource {
             throw BadFrameException.of(
                     "last and limit go with partition, filter and preview; limit also with from and timestamp");
         }
+        String count = parameters.contains("last") ? "last" : "limit";
         JsonObject search = new JsonObject()
                 .put("decode", decodes(parameters))
                 .put("order", fromStart ? "oldest" : "newest")
-                .put("limit", number("limit", parameters.get(parameters.contains("last") ? "last" : "limit")));
+                .put("limit", SearchRequest.checkLimit(count, number(count, parameters.get(count))));
         if (parameters.contains("filter")) {
             search.put("filter", new JsonObject(parameters.get("filter")));
         }
