@@ -24,6 +24,9 @@ final class ProtobufExchange {
         List<String> run(String name, String... args) throws Exception;
     }
 
+    /** The gateway lists at most this many records in a response. */
+    private static final int MAX_LISTED = 1_000;
+
     private final BrokerFixture node;
     private final Path dir;
     private final Programs programs;
@@ -140,6 +143,14 @@ final class ProtobufExchange {
     }
 
     private List<JsonObject> publishAndList(List<JsonObject> records) throws Exception {
+        List<JsonObject> listed = new ArrayList<>();
+        for (int from = 0; from < records.size(); from += MAX_LISTED) {
+            listed.addAll(throughNewTopic(records.subList(from, Math.min(records.size(), from + MAX_LISTED))));
+        }
+        return listed;
+    }
+
+    private List<JsonObject> throughNewTopic(List<JsonObject> records) throws Exception {
         String topic = "protobuf-" + topicCount++;
         node.topic(topic, 1);
         String url = "http://127.0.0.1:" + node.httpPort() + "/v1/topics/" + topic + "/records";
