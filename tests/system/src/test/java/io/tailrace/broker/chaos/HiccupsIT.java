@@ -71,7 +71,7 @@ class HiccupsIT {
         NODES.forEach(site::freeze);
         Future<Void> created =
                 admin.createTopics(List.of(new NewTopic("new", 1, (short) 3))).all();
-        writeFor(15); // longer than replica.lag.time.max.ms
+        writeFor(12); // longer than replica.lag.time.max.ms, and shorter than the timeout of that request
         site.thaw(1);
         site.thaw(2);
         writeFor(1);
