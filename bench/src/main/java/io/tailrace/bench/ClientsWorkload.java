@@ -4,6 +4,7 @@ package io.tailrace.bench;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -13,9 +14,9 @@ import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * Compares the reactive client with a tuned kafka-clients: rate, CPU and allocation per record, acknowledgement latency, and the cost
- * of idle group members. Both run in this process, in alternating order. CPU time includes garbage collection but not
- * JIT compilation.
+ * Compares the reactive client with kafka-clients, tuned and with its defaults: rate, CPU and allocation per record,
+ * acknowledgement latency, and the cost of idle group members. All run in this process, in changing order. CPU time
+ * includes garbage collection but not JIT compilation.
  */
 final class ClientsWorkload implements Workload.OneShot {
 
@@ -31,10 +32,17 @@ final class ClientsWorkload implements Workload.OneShot {
 
     enum Contestant {
         TAILRACE,
-        KAFKA;
+        KAFKA,
+        KAFKA_DEFAULTS;
+
+        static List<Contestant> inOrderOf(int round) {
+            return Arrays.stream(BenchRounds.order(values().length, round))
+                    .mapToObj(side -> values()[side])
+                    .toList();
+        }
 
         RecordClient start(Target target) {
-            return this == TAILRACE ? new ReactiveRecordClient(target) : new KafkaRecordClient(target);
+            return this == TAILRACE ? new ReactiveRecordClient(target) : new KafkaRecordClient(target, this == KAFKA);
         }
     }
 
@@ -44,8 +52,7 @@ final class ClientsWorkload implements Workload.OneShot {
 
     private final int records;
     private final int idleMs;
-    private boolean isWarm;
-    private boolean isReversed;
+    private int round;
 
     ClientsWorkload(int records, int idleMs) {
         this.records = records;
@@ -64,11 +71,8 @@ final class ClientsWorkload implements Workload.OneShot {
 
     @Override
     public List<Measure> run(Target target, Progress progress) throws Exception {
-        List<Contestant> turns =
-                isReversed ? List.of(Contestant.KAFKA, Contestant.TAILRACE) : List.of(Contestant.values());
-        isReversed = !isReversed;
-        if (!isWarm) {
-            isWarm = true;
+        List<Contestant> turns = Contestant.inOrderOf(round);
+        if (round++ == 0) {
             for (Contestant contestant : turns) {
                 records(contestant, target);
             }
@@ -77,11 +81,11 @@ final class ClientsWorkload implements Workload.OneShot {
         int steps = 0;
         for (Contestant contestant : turns) {
             found.addAll(records(contestant, target));
-            progress.at(++steps / 4.0);
+            progress.at(++steps / (2.0 * turns.size()));
         }
         for (Contestant contestant : turns) {
             found.addAll(members(contestant, target));
-            progress.at(++steps / 4.0);
+            progress.at(++steps / (2.0 * turns.size()));
         }
         found.sort((one, other) -> one.name().compareTo(other.name()));
         return found;

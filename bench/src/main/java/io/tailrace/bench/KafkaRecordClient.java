@@ -16,38 +16,36 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * The {@link RecordClient} that uses Apache Kafka's Java clients, tuned to the default sizes of the reactive client. Each
- * group member needs its own thread.
+ * The {@link RecordClient} that uses Apache Kafka's Java clients, with their default sizes or tuned to those of the
+ * reactive client. Each group member needs its own thread.
  */
 final class KafkaRecordClient implements RecordClient {
 
     private static final Duration POLL = Duration.ofSeconds(1);
 
+    /** {@link Clients} would double Kafka's default. */
+    private static final Map<String, Object> DEFAULT_PRODUCER = Map.of("buffer.memory", 32L << 20);
+
     private static final Map<String, Object> TUNED_PRODUCER = Map.of(
             "batch.size", 512 << 10, "max.request.size", 4 << 20, "buffer.memory", 32L << 20, "send.buffer.bytes", -1);
 
-    private static final Map<String, Object> TUNED_CONSUMER = Map.of(
-            "max.poll.records",
-            5_000,
-            "fetch.max.bytes",
-            8 << 20,
-            "receive.buffer.bytes",
-            -1,
-            "isolation.level",
-            "read_committed");
+    private static final Map<String, Object> TUNED_CONSUMER =
+            Map.of("max.poll.records", 5_000, "fetch.max.bytes", 8 << 20, "receive.buffer.bytes", -1);
 
     /** An idle group member and its polling thread. */
     private record Member(KafkaConsumer<byte[], byte[]> consumer, Thread thread) {}
 
     private final Target target;
+    private final Map<String, Object> consumerSizes;
     private final KafkaProducer<byte[], byte[]> producer;
     private final KafkaProducer<byte[], byte[]> unbatchedProducer;
     private final AtomicReference<Exception> refusal = new AtomicReference<>();
     private final List<Member> members = new ArrayList<>();
 
-    KafkaRecordClient(Target target) {
+    KafkaRecordClient(Target target, boolean isTuned) {
         this.target = target;
-        this.producer = Clients.producer(target, TUNED_PRODUCER);
+        this.consumerSizes = isTuned ? TUNED_CONSUMER : Map.of();
+        this.producer = Clients.producer(target, isTuned ? TUNED_PRODUCER : DEFAULT_PRODUCER);
         this.unbatchedProducer = Clients.producer(target, Map.of("linger.ms", 0));
     }
 
@@ -109,9 +107,11 @@ final class KafkaRecordClient implements RecordClient {
                 target.bootstrap(),
                 "auto.offset.reset",
                 "earliest",
+                "isolation.level",
+                "read_committed",
                 "enable.auto.commit",
                 !group.isEmpty()));
-        settings.putAll(TUNED_CONSUMER);
+        settings.putAll(consumerSizes);
         if (!group.isEmpty()) {
             settings.putAll(Map.of("group.id", group, "group.protocol", "consumer"));
         }

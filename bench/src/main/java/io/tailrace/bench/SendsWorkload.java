@@ -12,7 +12,7 @@ import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Writes small records with both Java clients, in ways that each differ from another in one respect. */
+/** Writes small records with each Java client, in ways that each differ from another in one respect. */
 final class SendsWorkload implements Workload.OneShot {
 
     private static final int PARTITIONS = 3;
@@ -58,8 +58,7 @@ final class SendsWorkload implements Workload.OneShot {
 
     private List<Measure> round(Target target) throws Exception {
         List<Measure> found = new ArrayList<>();
-        for (int side : BenchRounds.order(Contestant.values().length, round++)) {
-            Contestant contestant = Contestant.values()[side];
+        for (Contestant contestant : Contestant.inOrderOf(round++)) {
             String topic = Clients.createTopic(target, PARTITIONS, Map.of());
             try (RecordClient client = contestant.start(target)) {
                 write(client, topic, Way.PLAIN, 1); // to connect
