@@ -27,7 +27,7 @@ MIN_IDLE_PERCENT = 20
 
 # The names under which the commands report each side, without a version.
 OURS, UNSYNCED, KAFKA, DURABLE = 'Tailrace', 'unsynced Tailrace', 'Apache Kafka', 'durable Kafka'
-CENTRIFUGO, NATS = 'Centrifugo', 'NATS'
+CENTRIFUGO, NATS, PREVIOUS = 'Centrifugo', 'NATS', 'previous'
 
 
 class Failure(Exception):
@@ -41,7 +41,7 @@ def markdown(head, rows):
 
 def number(value):
     """Formats a number with at least three digits, as the bench does."""
-    return f'{value:,.{sum(abs(value) < limit for limit in (1, 10, 100))}f}'
+    return f'{value:,.{sum(0 < abs(value) < limit for limit in (1, 10, 100))}f}'
 
 
 def ratio(dividends, divisors):
@@ -62,9 +62,12 @@ class Comparison:
     def __call__(self, outputs):
         measures = {it['name']: it for output in outputs for it in json.loads(output)['measures']}
         self.check(measures)
-        head = [it if isinstance(it, str) else 'ratio to ' + it[1] for it in self.columns]
+        head = [it if isinstance(it, str) else self.heading(*it) for it in self.columns]
         rows = [[title, *(self.cell(measures, name, it) for it in self.columns)] for name, title in self.titles.items()]
         return markdown(['', *head], rows)
+
+    def heading(self, dividend, divisor):
+        return f'ratio to {divisor}' if dividend == self.columns[0] else f'{dividend} ÷ {divisor}'
 
     def check(self, measures):
         for side in (it for it in self.columns if isinstance(it, str)):
@@ -91,9 +94,13 @@ class Comparison:
 
 
 class ClientComparison(Comparison):
-    """Both clients use one node, so the end of a measure's name tells the side."""
+    """All clients use one node, so the end of a measure's name tells the side."""
 
-    SUFFIXES = {'reactive client': 'tailrace', 'kafka-clients': 'kafka'}
+    SUFFIXES = {'reactive client': 'tailrace', 'tuned kafka-clients': 'kafka', 'its defaults': 'kafka_defaults'}
+
+    def __init__(self, titles):
+        ours, *peers = self.SUFFIXES
+        super().__init__([ours, *peers, *((ours, peer) for peer in peers)], titles)
 
     def samples(self, measures, name, side):
         return super().samples(measures, f'clients.{name}.{self.SUFFIXES[side]}', OURS)
@@ -158,6 +165,7 @@ BENCH = 'bin/tailrace bench --cores all'
 BOTH = f'{BENCH} --peer kafka --peer kafka-durable'
 PUSH = 'bin/tailrace bench gateway --cores all --tls --peer centrifugo:$CENTRIFUGO'
 ALL_PUSH = f'{PUSH} --peer nats:$NATS'
+RELEASED = f'--peer {PREVIOUS}=$PREVIOUS'
 
 LATENCY = {
     'quiet.ack.p50': 'acknowledgement: p50, ms',
@@ -201,9 +209,16 @@ SECTIONS = {
         'handshakes.later.cpu': '… of later thousands',
         'handshakes.later.cpu_without_jit': '… without the JIT compiler',
     })),
-    'java-client': Section(140, [
+    'dead-gateway': Section(200, [
+        f'bin/tailrace bench gateway --cores all --tls {RELEASED} --only failover --clients 3000 --warm 0 --rounds 3',
+    ], Comparison(beside(PREVIOUS), {
+        'failover.full_handshakes': 'full TLS handshakes',
+        'failover.all_live': 'ms until all are live',
+        'failover.cpu': 'CPU for a client, µs',
+    })),
+    'java-client': Section(200, [
         f'{BENCH} --peer none --only clients --scale 0.5 --rounds 3 --disturbed 100',
-    ], ClientComparison([*ClientComparison.SUFFIXES, tuple(ClientComparison.SUFFIXES)], {
+    ], ClientComparison({
         'write.rate': '**Write 100 bytes**: records a second',
         'write.cpu': '… CPU for a record, µs',
         'paced.cpu': '… the same at 20,000 sends a second',
@@ -211,6 +226,12 @@ SECTIONS = {
         'read.cpu': '… CPU for a record, µs',
         'members_100.cpu': '**100 idle members of a group**: CPU, ms a second',
         'members_100.heap': '… heap, MiB',
+    })),
+    'sends': Section(150, [f'{BENCH} --peer none --only sends --scale 0.5 --rounds 6 --disturbed 100'], ClientComparison({
+        'send_plain.cpu': '`send` for each record: CPU for a record, µs',
+        'send_keyed.cpu': '… with keys',
+        'send_stream.cpu': '`sendAll`',
+        'send_stream_keyed.cpu': '… with keys',
     })),
     'processing': Section(60, ['bench/processing/run'], processing_table),
     'one-node': Section(480, [
@@ -223,7 +244,7 @@ SECTIONS = {
     })),
     'three-nodes': Section(300, [
         f'{BOTH} --peer tailrace-unsynced --nodes 3 --only flood,bulk,memory --scale 0.5 --warm 4 --rounds 4',
-    ], Comparison([*beside(DURABLE), UNSYNCED, KAFKA, (UNSYNCED, KAFKA)], {
+    ], Comparison([*beside(KAFKA, DURABLE), UNSYNCED, (UNSYNCED, KAFKA)], {
         'flood.acknowledged': '`flood`: acknowledged MB/s',
         'flood.cpu_without_jit': '… CPU for a record of 100 KB, µs',
         'bulk.cpu_without_jit': '`bulk`: CPU seconds for a GB',
@@ -242,6 +263,18 @@ SECTIONS = {
     'start': Section(50, [f'{BENCH} --peer kafka --only start --rounds 3 --disturbed 100'], Comparison(beside(KAFKA), {
         'start.empty.wall': 'seconds until the first response',
         'start.empty.cpu': '… CPU seconds, with the JIT compiler',
+        'start.empty.resident': '… resident memory, MiB',
+    })),
+    'previous': Section(350, [
+        f'{BENCH} {RELEASED} --nodes 3 --only flood,bulk,services,memory --scale 0.5 --warm 8 --rounds 8',
+        f'{BENCH} {RELEASED} --only start --rounds 6 --disturbed 100',
+    ], Comparison(beside(PREVIOUS), {
+        'flood.acknowledged': '`flood`: acknowledged MB/s',
+        'flood.cpu_without_jit': '… CPU for a record of 100 KB, µs',
+        'bulk.cpu_without_jit': '`bulk`: CPU seconds for a GB',
+        'services.cpu_without_jit': '`services`: CPU for a record, µs',
+        'memory.resident': 'resident memory of three nodes after these, MiB',
+        'start.empty.wall': "one node's start: seconds until the first response",
         'start.empty.resident': '… resident memory, MiB',
     })),
     'cloud-disk': Section(150, [
@@ -282,9 +315,8 @@ def check_needs(name):
     if SECTIONS[name].needs_root and os.geteuid() != 0:
         raise Failure(f'{name} needs root')
     for variable in re.findall(r'\$(\w+)', ' '.join(SECTIONS[name].commands)):
-        program = HOME / os.environ.get(variable, '')
-        if not (program.is_file() and os.access(program, os.X_OK)):
-            raise Failure(f'{name} needs the absolute path of a program in {variable}')
+        if not os.environ.get(variable) or not os.access(HOME / os.environ[variable], os.X_OK):
+            raise Failure(f'{name} needs the absolute path of a program or an installation in {variable}')
 
 
 def run(command, log):

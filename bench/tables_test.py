@@ -33,6 +33,11 @@ class RenderingTest(unittest.TestCase):
             '| p50 | 8.00 | 4.00 | 2.00 (0.50 to 3.00) |',
         ])
 
+    def test_a_ratio_of_two_other_sides_names_both(self):
+        table = tables.Comparison([*tables.beside(tables.KAFKA), (tables.UNSYNCED, tables.KAFKA)], {})
+        self.assertEqual(table(['{"measures": []}']).splitlines()[0],
+                         '|  | Tailrace | Apache Kafka | ratio to Apache Kafka | unsynced Tailrace ÷ Apache Kafka |')
+
     def test_invalid_figures_fail(self):
         for changes, message in [
             ({'quiet.idle_cpu': ([50], [5])}, 'only 5 % of the CPU idle on Apache Kafka'),
