@@ -114,6 +114,7 @@ final class RegistryConnections {
             head.putHeader("Authorization", call.authorization());
         }
         http.request(head).onFailure(result::tryFail).onSuccess(request -> {
+            request.exceptionHandler(result::tryFail);
             long timer = vertx.setTimer(timeoutMs, id -> result.tryFail("timed out after " + timeoutMs + " ms"));
             result.future().onComplete(done -> {
                 vertx.cancelTimer(timer);

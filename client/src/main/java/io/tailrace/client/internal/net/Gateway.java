@@ -131,7 +131,8 @@ public final class Gateway {
 
     private Future<Response> send(String url, RequestOptions request) {
         return http().request(request)
-                .compose(open -> open.send())
+                .compose(open ->
+                        open.exceptionHandler(reportedByTheResponse -> {}).send())
                 .compose(response -> response.body().map(body -> new Response(url, response.statusCode(), parse(body))))
                 .recover(cause -> Future.failedFuture(
                         cause instanceof SSLHandshakeException

@@ -74,7 +74,8 @@ public final class IssuedTokens implements Tokens {
                         .putHeader("Authorization", HttpRequests.basic(encoded(client), encoded(secret)))
                         .putHeader("Content-Type", "application/x-www-form-urlencoded")
                         .putHeader("Accept", "application/json"))
-                .compose(request -> request.send(Buffer.buffer(form)))
+                .compose(request ->
+                        request.exceptionHandler(reportedByTheResponse -> {}).send(Buffer.buffer(form)))
                 .compose(response -> response.body().map(body -> read(response.statusCode(), body)))
                 .eventually(() -> http.close());
     }

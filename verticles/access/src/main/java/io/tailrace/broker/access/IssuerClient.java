@@ -100,6 +100,7 @@ final class IssuerClient {
         headers.forEach(options::putHeader);
         return context.executeBlocking(this::client, false)
                 .compose(it -> it.request(options))
+                .map(request -> request.exceptionHandler(reportedByTheResponse -> {}))
                 .compose(request -> request.send(body).compose(IssuerClient::body))
                 .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }

@@ -61,7 +61,7 @@ public final class Deadlines implements AutoCloseable {
             Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
             throw cause instanceof IOException io ? io : new IOException(party + ": " + reason(cause), cause);
         } catch (CancellationException stopped) {
-            throw new IOException("stopped while waiting for " + party, stopped);
+            throw new StoppedException("stopped while waiting for " + party, stopped);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while waiting for " + party, interrupted);

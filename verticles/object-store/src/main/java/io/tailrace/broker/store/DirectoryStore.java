@@ -163,8 +163,9 @@ public final class DirectoryStore implements ObjectStore {
                 }
             });
         } catch (RejectedExecutionException stuck) {
-            throw new IOException(
-                    threads.isShutdown() ? "the node stops" : root + " has not responded to earlier requests", stuck);
+            throw threads.isShutdown()
+                    ? new StoppedException("the node stops", stuck)
+                    : new IOException(root + " has not responded to earlier requests", stuck);
         }
         return deadlines.await(result, timeoutMs, root.toString());
     }

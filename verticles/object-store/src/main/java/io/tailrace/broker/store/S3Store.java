@@ -268,7 +268,9 @@ final class S3Store implements ObjectStore {
                             address.endpoint());
                 }
             } catch (IOException failed) {
-                if (attempt == ATTEMPTS || (body != null && failed.getCause() instanceof TimeoutException)) {
+                if (attempt == ATTEMPTS
+                        || failed instanceof StoppedException
+                        || (body != null && failed.getCause() instanceof TimeoutException)) {
                     throw failed;
                 }
             }
@@ -287,11 +289,10 @@ final class S3Store implements ObjectStore {
                 .setConnectTimeout(timeoutMs);
         sign(unsigned, login.get(), address.region(), Clock.systemUTC())
                 .forEachHeader((name, values) -> options.putHeader(name, values.getFirst()));
-        Future<HttpClientRequest> connecting = client.request(options);
+        Future<HttpClientRequest> connecting = connect(options);
         boolean isDone = false;
         try {
             HttpClientRequest request = await(connecting);
-            request.exceptionHandler(reportedByTheResponse -> {});
             AtomicLong progressMs = new AtomicLong();
             Runnable onProgress = () -> progressMs.set(SteadyClock.nowMs());
             Future<S3Response> response = request.response().compose(head -> whole(head, maxBytes, onProgress));
@@ -305,6 +306,15 @@ final class S3Store implements ObjectStore {
             if (!isDone) {
                 connecting.onSuccess(request -> request.connection().close());
             }
+        }
+    }
+
+    private Future<HttpClientRequest> connect(RequestOptions options) throws StoppedException {
+        try {
+            // Without a handler, Vert.x logs an error if the connection closes before the request has ended.
+            return client.request(options).map(request -> request.exceptionHandler(reportedByTheResponse -> {}));
+        } catch (IllegalStateException closed) {
+            throw new StoppedException("the client of " + address + " is closed", closed);
         }
     }
 
@@ -329,7 +339,7 @@ final class S3Store implements ObjectStore {
             throws IOException {
         RequestOptions options = JvmProxy.requestTo(uri).setMethod(method).setConnectTimeout(timeoutMs);
         headers.forEach(options::putHeader);
-        Future<HttpClientRequest> connecting = client.request(options);
+        Future<HttpClientRequest> connecting = connect(options);
         Future<S3Response> response =
                 connecting.compose(request -> request.send(body).compose(head -> whole(head, MAX_XML_BYTES, () -> {})));
         try {

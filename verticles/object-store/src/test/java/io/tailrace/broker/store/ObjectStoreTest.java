@@ -4,9 +4,13 @@ package io.tailrace.broker.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.support.LogLines;
 import io.tailrace.support.Minio;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -109,6 +113,37 @@ final class ObjectStoreTest {
                             .isEqualTo(Arrays.copyOfRange(content, from, from + length));
                 }
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"directory", "bucket"})
+    void aCallAfterTheCloseFailsAsStopped(String kind) {
+        ObjectStore store = open(kind);
+        store.close();
+
+        assertThatThrownBy(() -> store.read("a", 0, 1)).isInstanceOf(StoppedException.class);
+    }
+
+    @Test
+    void aRequestThatIsGivenUpWhileItConnectsLogsNoError() throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                LogLines log = new LogLines("io.vertx.core.http.impl.HttpClientRequestImpl")) {
+            Vertx own = Vertx.vertx();
+            URI endpoint = URI.create("http://127.0.0.1:" + server.getLocalPort());
+            try (ObjectStore store = new StoreAddress.InBucket(endpoint, "us-east-1", "bucket", "", () -> LOGIN)
+                    .open(own, TIMEOUT_MS, dir)) {
+                Thread.currentThread().interrupt();
+                assertThatThrownBy(() -> store.read("a", 0, 1)).isInstanceOf(IOException.class);
+                assertThat(Thread.interrupted()).isTrue();
+                try (Socket abandoned = server.accept()) {
+                    abandoned.getInputStream().readAllBytes();
+                }
+            } finally {
+                own.close().await(); // its event loops have then logged everything
+            }
+
+            assertThat(log.messages()).isEmpty();
         }
     }
 

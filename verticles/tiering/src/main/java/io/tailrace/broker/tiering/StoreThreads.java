@@ -3,6 +3,7 @@ package io.tailrace.broker.tiering;
 
 import io.tailrace.broker.store.ObjectStore;
 import io.tailrace.broker.store.Secrets;
+import io.tailrace.broker.store.StoppedException;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
@@ -56,7 +57,7 @@ final class StoreThreads {
     /** Runs work that needs no particular folder. */
     <T> Future<T> call(Callable<T> work) {
         if (isClosed) {
-            return Future.failedFuture(new IOException("the node stops"));
+            return Future.failedFuture(new StoppedException("the node stops", null));
         }
         Future<T> result = executor.executeBlocking(work, false);
         running.add(result);

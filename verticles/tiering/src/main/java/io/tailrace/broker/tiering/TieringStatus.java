@@ -3,6 +3,7 @@ package io.tailrace.broker.tiering;
 
 import io.tailrace.broker.bus.BusException;
 import io.tailrace.broker.store.Deadlines;
+import io.tailrace.broker.store.StoppedException;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.RemoteImage;
 import io.tailrace.cluster.metadata.RemoteLog;
@@ -194,8 +195,10 @@ public final class TieringStatus {
      * exception.
      */
     synchronized void failed(Operation operation, Object subject, Throwable cause) {
-        // The store is not at fault if a shard stops or the key changes.
-        if (cause instanceof BusException || cause instanceof FolderKeys.KeyChangedException) {
+        // The store is not at fault if a shard or the node stops, or the key changes.
+        if (cause instanceof BusException
+                || cause instanceof StoppedException
+                || cause instanceof FolderKeys.KeyChangedException) {
             LOG.debug("{}: {}", subject, cause.getMessage());
             return;
         }
