@@ -96,7 +96,7 @@ class Comparison:
 class ClientComparison(Comparison):
     """All clients use one node, so the end of a measure's name tells the side."""
 
-    SUFFIXES = {'reactive client': 'tailrace', 'tuned kafka-clients': 'kafka', 'its defaults': 'kafka_defaults'}
+    SUFFIXES = {'reactive client': 'tailrace', 'tuned kafka-clients': 'kafka', 'default kafka-clients': 'kafka_defaults'}
 
     def __init__(self, titles):
         ours, *peers = self.SUFFIXES
@@ -250,9 +250,10 @@ SECTIONS = {
         'bulk.cpu_without_jit': '`bulk`: CPU seconds for a GB',
         'memory.resident': 'resident memory of all nodes, MiB',
     })),
-    'latency': Section(350, [
-        f'{BOTH} --nodes 3 --only quiet --scale 0.1 --warm 18 --settle 60 --rounds 8',
-    ], Comparison(beside(KAFKA, DURABLE), LATENCY)),
+    # The compilers of nine nodes would leave two slow cores no idle time.
+    'latency': Section(250, [
+        f'{BENCH} --peer kafka --nodes 3 --only quiet --scale 0.1 --warm 18 --settle 60 --rounds 8',
+    ], Comparison(beside(KAFKA), LATENCY)),
     'cold': Section(200, [f'{BENCH} --peer kafka --nodes 3 --only cold --scale 0.5 --rounds 2'], Comparison(beside(KAFKA), {
         'cold.start': 'seconds until the cluster has formed',
         'cold.first.acknowledged': 'acknowledged MB/s in the first turn',
