@@ -280,7 +280,7 @@ SECTIONS = {
     })),
     'cloud-disk': Section(150, [
         f'{BENCH} --peer kafka --disk cloud --only bytes.25,flood --warm 1 --rounds 2',
-        f'{BENCH} --peer kafka --disk cloud --only quiet --scale 0.4 --warm 10 --rounds 6',
+        f'{BENCH} --peer kafka --disk cloud --only quiet --scale 0.2 --warm 10 --settle 30 --rounds 6',
     ], Comparison(beside(KAFKA), {
         'bytes.25.device_bytes': '**Small batches** (`bytes.25`): device bytes for a byte',
         'bytes.25.disk_operations': '… disk operations for a record',
