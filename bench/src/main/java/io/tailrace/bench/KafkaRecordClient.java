@@ -23,7 +23,7 @@ final class KafkaRecordClient implements RecordClient {
 
     private static final Duration POLL = Duration.ofSeconds(1);
 
-    /** {@link Clients} would double Kafka's default. */
+    /** Kafka's default buffer size. It is explicit because {@link Clients} otherwise sets 64 MiB. */
     private static final Map<String, Object> DEFAULT_PRODUCER = Map.of("buffer.memory", 32L << 20);
 
     private static final Map<String, Object> TUNED_PRODUCER = Map.of(

@@ -66,7 +66,11 @@ public record SearchRequest(
         return new SearchRequest(other, text, newestFirst, limit, partitions, rest, preview, binary, decode);
     }
 
-    /** Returns the number of records that the named field asks for, if one response may have so many. */
+    /**
+     * Returns {@code limit} after checking its range.
+     *
+     * @throws BadFrameException if one response cannot hold that many records; the message names {@code field}
+     */
     public static long checkLimit(String field, long limit) {
         if (limit < 1 || limit > MAX_LIMIT) {
             throw new BadFrameException("\"" + field + "\" must be from 1 to " + MAX_LIMIT);
