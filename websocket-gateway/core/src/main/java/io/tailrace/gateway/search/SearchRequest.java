@@ -69,7 +69,7 @@ public record SearchRequest(
     /**
      * Returns {@code limit} after checking its range.
      *
-     * @throws BadFrameException if one response cannot hold that many records; the message names {@code field}
+     * @throws BadFrameException if the limit is not from 1 to {@code MAX_LIMIT}; the message names {@code field}
      */
     public static long checkLimit(String field, long limit) {
         if (limit < 1 || limit > MAX_LIMIT) {
