@@ -128,7 +128,13 @@ final class TablesTest {
         for (Client client : clients) {
             client.until("live");
         }
+        // The table of an empty log is live before its first read returns. It follows the tail once it has a record.
+        log.append("k", "{\"a\":1,\"b\":1,\"c\":\"first\"}");
+        for (Client client : clients) {
+            client.until("first");
+        }
         long ownReads = gateway.ownReads.get();
+        gateway.receivedBytes.set(0);
 
         log.append("k", "{\"a\":1,\"b\":1,\"c\":\"" + "x".repeat(10_000) + "\"}");
         for (Client client : clients) {
