@@ -40,8 +40,8 @@ import org.junit.jupiter.api.parallel.Isolated;
  * Many connections send garbage as fast as they can, while two stock clients work. The process keeps within its memory and runs on; the clients
  * lose no record and no connection.
  *
- * <p>After two seconds of garbage the process may grow by the memory of requests and by no more. {@code -Dtailrace.full=true} runs longer,
- * {@code -Dtailrace.seed} repeats a run.
+ * <p>After two seconds of garbage the process may grow by the memory of requests and responses, and by no more.
+ * {@code -Dtailrace.full=true} runs longer, {@code -Dtailrace.seed} repeats a run.
  */
 @Isolated("it measures a process while it takes all of the machine")
 @Tag("cluster")
@@ -55,18 +55,10 @@ class GarbageIT {
     /** Connections that each attacker leaves open, with whatever was begun on them. */
     private static final int LEFT_OPEN = 50;
 
-    /** The heap of the launcher, in memory from the start; the process ends when memory runs out. */
-    static final List<String> BOUNDED = List.of(
-            "-Xms160m",
-            "-Xmx160m",
-            "-XX:+AlwaysPreTouch",
-            "-XX:MaxDirectMemorySize=512m",
-            "-XX:+UseSerialGC",
-            "-XX:+ExitOnOutOfMemoryError",
-            "-XX:TieredStopAtLevel=1",
-            "-Dio.netty.tryReflectionSetAccessible=true");
+    /** Requests may hold a third of these buffers, and unread responses a quarter. Together they stay below {@link #GROWTH_BYTES}. */
+    private static final int DIRECT_MIB = 160;
 
-    /** The memory that requests may hold at once by default: pools of buffers may fill up to it, and stay so. */
+    /** Pools of buffers may fill up to the budgets of requests and responses, and stay so. */
     private static final long GROWTH_BYTES = 128L * 1024 * 1024;
 
     @TempDir
@@ -76,9 +68,22 @@ class GarbageIT {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private NodeProcess node;
 
+    /** Returns flags for the heap of the launcher, in memory from the start; the process ends when memory runs out. */
+    static List<String> bounded(int directMib) {
+        return List.of(
+                "-Xms160m",
+                "-Xmx160m",
+                "-XX:+AlwaysPreTouch",
+                "-XX:MaxDirectMemorySize=" + directMib + "m",
+                "-XX:+UseSerialGC",
+                "-XX:+ExitOnOutOfMemoryError",
+                "-XX:TieredStopAtLevel=1",
+                "-Dio.netty.tryReflectionSetAccessible=true");
+    }
+
     @BeforeEach
     void start() throws Exception {
-        node = NodeProcess.start(dir.resolve("node"), BOUNDED);
+        node = NodeProcess.start(dir.resolve("node"), bounded(DIRECT_MIB));
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", node.address()))) {
             admin.createTopics(List.of(
                             new NewTopic("beside", 1, (short) 1),

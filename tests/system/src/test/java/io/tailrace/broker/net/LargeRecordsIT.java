@@ -42,7 +42,7 @@ class LargeRecordsIT {
     void keepsWithinItsMemoryWhereRecordsAreLarge() throws Exception {
         // The node closes first, so that a failure does not leave readers waiting for it.
         try (ExecutorService threads = Executors.newCachedThreadPool();
-                NodeProcess node = NodeProcess.start(dir.resolve("node"), GarbageIT.BOUNDED)) {
+                NodeProcess node = NodeProcess.start(dir.resolve("node"), GarbageIT.bounded(512))) {
             write(node);
             Future<Integer> produced = threads.submit(() -> GarbageIT.produceAndConsume(node, 2));
             List<Future<Integer>> readers =
