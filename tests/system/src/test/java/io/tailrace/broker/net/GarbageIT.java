@@ -30,11 +30,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Many connections send garbage as fast as they can, while two stock clients work. The process keeps within its memory and runs on; the clients
@@ -54,12 +54,6 @@ class GarbageIT {
 
     /** Connections that each attacker leaves open, with whatever was begun on them. */
     private static final int LEFT_OPEN = 50;
-
-    /** Requests may hold a third of these buffers, and unread responses a quarter. Together they stay below {@link #GROWTH_BYTES}. */
-    private static final int DIRECT_MIB = 160;
-
-    /** Pools of buffers may fill up to the budgets of requests and responses, and stay so. */
-    private static final long GROWTH_BYTES = 128L * 1024 * 1024;
 
     @TempDir
     Path dir;
@@ -81,9 +75,8 @@ class GarbageIT {
                 "-Dio.netty.tryReflectionSetAccessible=true");
     }
 
-    @BeforeEach
-    void start() throws Exception {
-        node = NodeProcess.start(dir.resolve("node"), bounded(DIRECT_MIB));
+    private void start(int directMib) throws Exception {
+        node = NodeProcess.start(dir.resolve("node"), bounded(directMib));
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", node.address()))) {
             admin.createTopics(List.of(
                             new NewTopic("beside", 1, (short) 1),
@@ -99,11 +92,19 @@ class GarbageIT {
     @AfterEach
     void stop() throws Exception {
         threads.shutdownNow();
-        node.close();
+        if (node != null) {
+            node.close();
+        }
     }
 
-    @Test
-    void keepsWithinItsMemoryAndServesOthersBesideGarbage() throws Exception {
+    /**
+     * Pools of buffers may fill up to the budgets of requests and responses, and stay so. Requests may hold a third of the buffers, up to 128 MiB,
+     * and unread responses a quarter. The second case has the launcher's smallest default.
+     */
+    @ParameterizedTest
+    @CsvSource({"160, 128", "512, 256"})
+    void keepsWithinItsMemoryAndServesOthersBesideGarbage(int directMib, long growthMib) throws Exception {
+        start(directMib);
         Future<Integer> produced = threads.submit(() -> produceAndConsume(node, SECONDS + 2L));
         Map<Garbage, Integer> warmUp = attack(2);
         long before = node.residentBytes();
@@ -117,7 +118,7 @@ class GarbageIT {
                 "garbage: %d s, resident %d MiB before, %d MiB after, %d records beside it, sent %s%n",
                 SECONDS, before >> 20, after >> 20, produced.get(), sent);
         assertThat(sent).as("all kinds were sent").hasSize(Garbage.values().length);
-        assertThat(after - before).as("seed %d", seed).isLessThan(GROWTH_BYTES);
+        assertThat(after - before).as("seed %d", seed).isLessThan(growthMib << 20);
         assertThat(namesIn(dir)).containsExactly("node");
         assertThat(namesIn(dir.resolve("node"))).containsExactlyInAnyOrder("data", "output");
         assertThat(node.output()).doesNotContain("OutOfMemory", "NullPointerException", "LEAK");
