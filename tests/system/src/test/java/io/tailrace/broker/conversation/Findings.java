@@ -51,7 +51,7 @@ final class Findings {
             fields += comparison.fields();
             differing += comparison.differences().size();
             for (Difference difference : comparison.differences()) {
-                Optional<Known> known = KnownDifferences.explain(conversation, i, difference);
+                Optional<Known> known = KnownDifferences.explain(conversation, expected, i, difference);
                 if (known.isPresent()) {
                     explained++;
                     seen.add(known.get());

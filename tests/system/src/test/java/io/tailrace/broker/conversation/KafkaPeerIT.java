@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,7 +38,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class KafkaPeerIT {
 
     private static final int COUNT = TestOptions.seedCount(1_000);
-    private static final int ENOUGH_FOR_THE_RAREST = 10_000;
+
+    /** The first 10,000 seeds and {@link #RARE_SEEDS} show every known difference. Other seeds miss some of the rare ones by chance. */
+    private static final boolean SHOWS_THE_RAREST = COUNT >= 10_000 && TestOptions.seed() == 1;
+
+    private static final List<Long> RARE_SEEDS = List.of(2701731L, 2703120L, 2706615L, 2708750L);
 
     @TempDir
     Path dir;
@@ -78,14 +83,15 @@ final class KafkaPeerIT {
         }
         assertThat(findings.unexplained()).as(findings.toString()).isEmpty();
         if (COUNT > 1) {
-            assertThat(findings.outdated(COUNT >= ENOUGH_FOR_THE_RAREST))
+            assertThat(findings.outdated(SHOWS_THE_RAREST))
                     .as("differences that are none")
                     .isEmpty();
         }
     }
 
     private static List<Long> seeds() {
-        return TestOptions.seeds(COUNT).boxed().toList();
+        return Stream.concat(TestOptions.seeds(COUNT).boxed(), SHOWS_THE_RAREST ? RARE_SEEDS.stream() : Stream.empty())
+                .toList();
     }
 
     /** Conversations that both brokers were asked to hold. */

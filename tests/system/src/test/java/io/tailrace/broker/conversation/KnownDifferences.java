@@ -1,13 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.conversation;
 
+import static io.tailrace.broker.conversation.Circumstances.AFTER_A_REFUSED_JOIN;
+import static io.tailrace.broker.conversation.Circumstances.AFTER_A_SHARED_PRODUCER;
+import static io.tailrace.broker.conversation.Circumstances.AFTER_EARLY_BATCHES;
+import static io.tailrace.broker.conversation.Circumstances.AFTER_NEWER_MEMBERS;
+import static io.tailrace.broker.conversation.Circumstances.AFTER_NO_OFFSETS;
+import static io.tailrace.broker.conversation.Circumstances.AFTER_NO_PARTITIONS;
+import static io.tailrace.broker.conversation.Circumstances.AFTER_SILENT_TWINS;
+import static io.tailrace.broker.conversation.Circumstances.AFTER_STATE_REQUESTS;
+import static io.tailrace.broker.conversation.Circumstances.AFTER_WRONG_ACKS;
+import static io.tailrace.broker.conversation.Circumstances.BEYOND_THE_RECORDS;
+import static io.tailrace.broker.conversation.Circumstances.BY_DURATION;
+import static io.tailrace.broker.conversation.Circumstances.IN_SESSION;
+import static io.tailrace.broker.conversation.Circumstances.OF_A_SHARED_GROUP;
+import static io.tailrace.broker.conversation.Circumstances.WITHOUT_A_LOCK;
+import static io.tailrace.broker.conversation.Circumstances.WITH_ANOTHER_TOPOLOGY;
+import static io.tailrace.broker.conversation.Circumstances.WITH_A_MADE_UP_EPOCH;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Intended or harmless differences from Apache Kafka, with their reasons. */
 final class KnownDifferences {
@@ -25,16 +39,6 @@ final class KnownDifferences {
             return new Known(what, leavesTraces, true, reason);
         }
     }
-
-    private static final String IN_SESSION = " in a session";
-    private static final String BY_DURATION = " by duration";
-    private static final String OF_A_SHARED_GROUP = " for a group of all conversations";
-    private static final String AFTER_SILENT_TWINS = " after twins without an answer";
-    private static final String AFTER_WRONG_ACKS = " after wrong acks";
-    private static final String AFTER_A_SHARED_PRODUCER = " after a producer of all conversations";
-    private static final String AFTER_EARLY_BATCHES = " after batches for a topic that was created later";
-    private static final String AFTER_NO_PARTITIONS = " after an addition of no partitions";
-    private static final String AFTER_NEWER_MEMBERS = " after members of the newer protocol";
 
     static final List<Known> ALL = List.of(
             trace(
@@ -64,7 +68,7 @@ final class KnownDifferences {
                             "A fetch session may begin with topics that there are not yet, but not with none.")
                     .seldomSeen(),
             trace(
-                            "FETCH responses\\[](\\.partitions\\[])?: \\[\\S+] / \\[]" + IN_SESSION + ".*",
+                            "FETCH responses\\[](\\.partitions\\[])?: \\[\\S+] / \\[]" + IN_SESSION,
                             "A session tells of a partition when something new can be read, which is when it is on disk.")
                     .seldomSeen(),
             trace(
@@ -74,17 +78,21 @@ final class KnownDifferences {
                                     + " steps; when only they are left, it is a classic group at once.")
                     .seldomSeen(),
             trace(
+                            "DESCRIBE_GROUPS \\S+group_state: Empty / Dead" + AFTER_A_REFUSED_JOIN,
+                            "A refused join creates no group. Kafka keeps an empty one.")
+                    .seldomSeen(),
+            trace(
                             "PRODUCE outcome: no answer / connection closed",
                             "With acks=0 a refusal closes the connection, also one that Kafka passes over.")
                     .seldomSeen(),
             trace(
-                            "PRODUCE \\S+error_code: 45 / 0" + AFTER_WRONG_ACKS + ".*",
+                            "PRODUCE \\S+error_code: 45 / 0" + AFTER_WRONG_ACKS,
                             "Kafka remembers the sequence of a batch that it refused for its acks, and demands that one.")
                     .seldomSeen(),
             trace(
-                            "PRODUCE \\S+error_code: 0 / 45" + AFTER_EARLY_BATCHES + ".*",
+                            "PRODUCE \\S+error_code: 0 / (3|45|100)" + AFTER_EARLY_BATCHES,
                             "After a refused batch, a new producer has to send that one again, so that no other overtakes"
-                                    + " it.")
+                                    + " it. The others may get its error.")
                     .seldomSeen(),
             trace(
                             "DELETE_GROUPS \\S+error_code: 68 / 0|DESCRIBE_GROUPS \\S+group_state: Preparing\\S+ / Empty",
@@ -92,7 +100,7 @@ final class KnownDifferences {
                                     + " id to join with.")
                     .seldomSeen(),
             known(
-                            "FETCH \\S+error_code: 3 / 100" + IN_SESSION + ".*",
+                            "FETCH \\S+error_code: 3 / 100" + IN_SESSION,
                             "A topic that is fetched by its id and is no more is an unknown id; Kafka remembers its name.")
                     .seldomSeen(),
             trace("FETCH \\S*error_code: (\\d+ / 29|71 / 0)", "Only nodes of the cluster read as followers."),
@@ -108,13 +116,13 @@ final class KnownDifferences {
                     .seldomSeen(),
             trace(
                             "(PRODUCE|FETCH|LIST_OFFSETS|OFFSET_FOR_LEADER_EPOCH|DELETE_RECORDS) .*"
-                                    + AFTER_SILENT_TWINS
-                                    + ".*",
+                                    + AFTER_SILENT_TWINS,
                             "What a request names twice is written twice, and with acks=0 no answer tells of it.")
                     .seldomSeen(),
             trace(
-                            "(\\S+ \\S*error_code: (0|22|25|68|69) / (0|22|25|68|69)|OFFSET_FETCH \\S+: .*|JOIN_GROUP member_id: .*)"
-                                    + OF_A_SHARED_GROUP + ".*",
+                            "(\\S+ \\S*error_code: (0|22|25|68|69) / (0|22|25|68|69)|OFFSET_FETCH \\S+: .*|JOIN_GROUP member_id: .*"
+                                    + "|SHARE_FETCH error_code: 0 / (42|122))"
+                                    + OF_A_SHARED_GROUP,
                             "All conversations have the groups in common whose names are empty or only a dot.")
                     .seldomSeen(),
             trace(
@@ -140,12 +148,12 @@ final class KnownDifferences {
                             "A producer that commits what was aborted was too slow, and can begin anew.")
                     .seldomSeen(),
             trace(
-                            "(END_TXN|(DESCRIBE|LIST)_TRANSACTIONS) .*" + AFTER_NO_PARTITIONS + ".*",
+                            "(END_TXN|(DESCRIBE|LIST)_TRANSACTIONS) .*" + AFTER_NO_PARTITIONS,
                             "A late request is told to come again, but an answer without partitions has no place for"
                                     + " that.")
                     .seldomSeen(),
             known(
-                            "LIST_TRANSACTIONS transaction_states\\[]: \\[[^]]+] / \\[]" + BY_DURATION + ".*",
+                            "LIST_TRANSACTIONS transaction_states\\[]: \\[[^]]+] / \\[]" + BY_DURATION,
                             "What is not open has no duration; Kafka counts it from 1970.")
                     .seldomSeen(),
             known(
@@ -156,7 +164,7 @@ final class KnownDifferences {
                     .seldomSeen(),
             trace(
                             "(INIT_PRODUCER_ID|PRODUCE|END_TXN|ADD_\\w+_TO_TXN|\\w+_TRANSACTIONS|TXN_OFFSET_COMMIT|WRITE_TXN_MARKERS)"
-                                    + " .*" + AFTER_A_SHARED_PRODUCER + ".*",
+                                    + " .*" + AFTER_A_SHARED_PRODUCER,
                             "All conversations have the transactional id in common that is only a dot.")
                     .seldomSeen(),
             known(
@@ -171,6 +179,7 @@ final class KnownDifferences {
             known(
                     "(INIT_PRODUCER_ID error_code: 42 / 50|PRODUCE \\S+error_code: (76 / 87|87 / 76)|TXN_OFFSET_COMMIT \\S+error_code: (24|3) / (4[789]|24)"
                             + "|ALTER_USER_SCRAM_CREDENTIALS \\S+error_code: 91 / (33|92)"
+                            + "|ALTER_REPLICA_LOG_DIRS \\S+error_code: 57 / 3|CREATE_TOPICS \\S+error_code: 36 / 39"
                             + "|STREAMS_GROUP_HEARTBEAT error_code: (42 / 130|130 / 42|69 / 130)|SHARE_FETCH error_code: 122 / 42)",
                     "Of two things that are wrong, the other one is told."),
             known(
@@ -178,8 +187,9 @@ final class KnownDifferences {
                     "A refusal by the transaction's coordinator is told by its code alone."),
             known("API_VERSIONS error_code: 42 / 0", "A client that names a node and no cluster is served.")
                     .seldomSeen(),
-            known(
-                            "(CONSUMER|SHARE|STREAMS)_GROUP_HEARTBEAT error_code: (0 / 110|110 / 0)",
+            trace(
+                            "(CONSUMER|SHARE|STREAMS)_GROUP_HEARTBEAT error_code: (0 / 110|110 / 0)"
+                                    + "|OFFSET_COMMIT \\S+error_code: 113 / 0" + WITH_A_MADE_UP_EPOCH,
                             "Epochs of groups grow by other steps, so a made-up one may be right in one of them.")
                     .seldomSeen(),
             known(
@@ -217,6 +227,30 @@ final class KnownDifferences {
             known(
                             "(SHARE_ACKNOWLEDGE|SHARE_FETCH) \\S+error_code: (3|42) / 121",
                             "Whatever the reason why a member does not have a record: that is what it is told.")
+                    .seldomSeen(),
+            trace(
+                            "(SHARE_(ACKNOWLEDGE|FETCH) \\S+error_code: 0 / 121|SHARE_FETCH responses\\[]: \\[] / \\[\\S+])"
+                                    + WITHOUT_A_LOCK,
+                            "Only a member that holds a record can acknowledge it. Kafka confirms acknowledgements of"
+                                    + " offsets before the group's start, whoever has finished them.")
+                    .seldomSeen(),
+            trace(
+                            "(SHARE_GROUP_DESCRIBE|DELETE_SHARE_GROUP_OFFSETS) \\S*error_code: 0 / 69"
+                                    + AFTER_NO_OFFSETS,
+                            "A request that sets no offset creates no share group.")
+                    .seldomSeen(),
+            trace(
+                            "SHARE_FETCH (\\S+current_leader.leader_id: 1 / 0|node_endpoints\\[]: \\[1] / \\[])"
+                                    + AFTER_STATE_REQUESTS,
+                            "A single node without an advertised address does not name itself as the current leader.")
+                    .seldomSeen(),
+            trace(
+                            "STREAMS_GROUP_HEARTBEAT error_code: 42 / 0" + WITH_ANOTHER_TOPOLOGY,
+                            "A streams group without other members accepts another topology.")
+                    .seldomSeen(),
+            known(
+                            "FETCH \\S+aborted_transactions\\[]: \\[\\S+] / \\[]" + BEYOND_THE_RECORDS,
+                            "A response lists only the aborted transactions that overlap its records.")
                     .seldomSeen(),
             trace(
                             "SHARE_FETCH responses\\[]: \\[\\S+] / \\[]",
@@ -265,8 +299,8 @@ final class KnownDifferences {
                     "LIST_OFFSETS \\S+error_code: 35 / 3",
                     "That a topic is missing is told before what is wrong with the question."),
             known(
-                    "(PRODUCE|LIST_OFFSETS|DELETE_RECORDS|TXN_OFFSET_COMMIT|OFFSET_COMMIT|OFFSET_DELETE|WRITE_TXN_MARKERS)"
-                            + " (topics|responses|markers)\\[]: \\[] / \\[\\S*]",
+                    "(PRODUCE|LIST_OFFSETS|DELETE_RECORDS|TXN_OFFSET_COMMIT|OFFSET_COMMIT|OFFSET_DELETE|WRITE_TXN_MARKERS"
+                            + "|ALTER_REPLICA_LOG_DIRS) (topics|responses|markers|results)\\[]: \\[] / \\[\\S*]",
                     "A topic that is named without partitions is answered without partitions, not left out."),
             known(
                     "FETCH \\S+(high_watermark|log_start_offset): -1 / \\d+",
@@ -310,76 +344,19 @@ final class KnownDifferences {
         return new Known(Pattern.compile(what, Pattern.DOTALL), true, false, reason);
     }
 
-    static Optional<Known> explain(Conversation conversation, int at, AnswerComparison.Difference difference) {
+    /** @param answers of Kafka, to all steps */
+    static Optional<Known> explain(
+            Conversation conversation,
+            List<Map<String, Object>> answers,
+            int at,
+            AnswerComparison.Difference difference) {
         String text = conversation.steps().get(at).api() + " " + difference;
-        return find(text).or(() -> find(text + circumstances(conversation, at)));
+        return find(text).or(() -> Circumstances.of(conversation, answers, at).stream()
+                .flatMap(it -> find(text + it).stream())
+                .findFirst());
     }
 
     private static Optional<Known> find(String text) {
         return ALL.stream().filter(it -> it.what.matcher(text).matches()).findFirst();
-    }
-
-    /** Returns the circumstances that make a difference harmless in this step only. */
-    private static String circumstances(Conversation conversation, int at) {
-        Map<String, Object> asked = conversation.steps().get(at).message();
-        List<Step> before = conversation.steps().subList(0, at);
-        return (isPositive(asked.get("session_epoch")) ? IN_SESSION : "")
-                + (isPositive(asked.get("duration_filter")) ? BY_DURATION : "")
-                + (namesASharedGroup(asked) ? OF_A_SHARED_GROUP : "")
-                + (before.stream().anyMatch(KnownDifferences::hasSilentTwins) ? AFTER_SILENT_TWINS : "")
-                + (before.stream().anyMatch(it -> Set.of(2, 7, -2)
-                                .contains(it.message().getOrDefault("acks", 0)))
-                        ? AFTER_WRONG_ACKS
-                        : "")
-                + (conversation.steps().subList(0, at + 1).stream()
-                                .anyMatch(it -> it.api() == ApiKeys.INIT_PRODUCER_ID
-                                        && ".".equals(it.message().get("transactional_id")))
-                        ? AFTER_A_SHARED_PRODUCER
-                        : "")
-                + (hasEarlyBatches(before) ? AFTER_EARLY_BATCHES : "")
-                + (before.stream().anyMatch(KnownDifferences::addsNoPartitions) ? AFTER_NO_PARTITIONS : "")
-                + (before.stream().anyMatch(it -> it.api() == ApiKeys.CONSUMER_GROUP_HEARTBEAT)
-                        ? AFTER_NEWER_MEMBERS
-                        : "");
-    }
-
-    private static boolean hasEarlyBatches(List<Step> steps) {
-        List<ApiKeys> apis = steps.stream().map(Step::api).toList();
-        int batch = apis.indexOf(ApiKeys.PRODUCE);
-        return batch >= 0 && batch < apis.lastIndexOf(ApiKeys.CREATE_TOPICS);
-    }
-
-    private static boolean addsNoPartitions(Step step) {
-        return step.message().get("v3_and_below_topics") instanceof List<?> topics
-                && topics.stream()
-                        .allMatch(
-                                it -> it instanceof Map<?, ?> topic && List.of().equals(topic.get("partitions")));
-    }
-
-    /** Whether a request is about a group whose name is not made of that of the conversation. */
-    private static boolean namesASharedGroup(Map<String, Object> asked) {
-        return Stream.of("group_id", "groups", "groups_names")
-                .map(asked::get)
-                .flatMap(it -> it instanceof List<?> groups ? groups.stream() : Stream.ofNullable(it))
-                .map(it -> it instanceof Map<?, ?> group ? group.get("group_id") : it)
-                .anyMatch(it -> "".equals(it) || ".".equals(it));
-    }
-
-    private static boolean hasSilentTwins(Step step) {
-        return !step.isAnswered()
-                && step.message().get("topic_data") instanceof List<?> topics
-                && (hasTwins(topics)
-                        || topics.stream()
-                                .anyMatch(it -> it instanceof Map<?, ?> topic
-                                        && topic.get("partition_data") instanceof List<?> partitions
-                                        && hasTwins(partitions)));
-    }
-
-    private static boolean hasTwins(List<?> elements) {
-        return elements.size() > Set.copyOf(elements).size();
-    }
-
-    private static boolean isPositive(Object value) {
-        return value instanceof Number number && number.longValue() > 0;
     }
 }
