@@ -39,7 +39,7 @@ final class KafkaPeerIT {
 
     private static final int COUNT = TestOptions.seedCount(1_000);
 
-    /** The first 10,000 seeds and {@link #RARE_SEEDS} show every known difference. Other seeds miss some of the rare ones by chance. */
+    /** The first 10,000 seeds and {@link #RARE_SEEDS} must show every known difference. One that needs a race may still be missed. */
     private static final boolean SHOWS_THE_RAREST = COUNT >= 10_000 && TestOptions.seed() == 1;
 
     private static final List<Long> RARE_SEEDS = List.of(2701731L, 2703120L, 2706615L, 2708750L);
