@@ -11,6 +11,7 @@ import io.tailrace.client.Processing;
 import io.tailrace.client.Producer;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Eventually;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +22,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -66,7 +66,7 @@ abstract class ClientFixture {
     }
 
     void await(Callable<Boolean> condition) {
-        Awaitility.await()
+        Eventually.await()
                 .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> failure.get() != null || condition.call());

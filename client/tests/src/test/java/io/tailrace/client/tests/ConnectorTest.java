@@ -17,6 +17,7 @@ import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Producer;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.messaging.TailraceConnector;
+import io.tailrace.support.Eventually;
 import io.vertx.core.Context;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -32,7 +33,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TransactionAbortedException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.LongDeserializer;
-import org.awaitility.Awaitility;
 import org.eclipse.microprofile.config.Config;
 import org.eclipse.microprofile.reactive.messaging.Message;
 import org.junit.jupiter.api.BeforeEach;
@@ -146,7 +146,7 @@ class ConnectorTest extends InMemoryFixture {
     void aNackEndsTheChannelByDefault() {
         write("pen");
         consume(incoming(), message -> Uni.createFrom().failure(new IllegalStateException("no such item")));
-        Awaitility.await().atMost(TIMEOUT).until(() -> failure.get() != null);
+        Eventually.await().atMost(TIMEOUT).until(() -> failure.get() != null);
         assertThat(connector.getLiveness().getChannels().getFirst().getMessage())
                 .contains("no such item");
         assertThat(connector.getReadiness().isOk()).isFalse();

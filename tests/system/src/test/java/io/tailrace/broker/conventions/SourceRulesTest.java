@@ -53,6 +53,11 @@ final class SourceRulesTest {
             Ban.of("\\bTODO\\b|\\bFIXME\\b|\\bXXX\\b", JAVA, "an issue"),
             Ban.of("@Disabled\\b(?!\\(\")", JAVA, "@Disabled with the reason, or a test that runs"),
             Ban.of("\\bMockito\\b|\\bmock\\(", JAVA, "the real thing, or a small fake behind its seam"),
+            Ban.of(
+                    "org\\.awaitility\\.Awaitility",
+                    JAVA.and(source ->
+                            !source.path().endsWith("support/Eventually.java") && !source.isIn("test-kit/samples/")),
+                    "Eventually, which does not fail for an uncaught exception of another test"),
             Ban.of("import (static )?[a-z.]+\\.\\*;", JAVA, "imports one by one"));
 
     private static final Pattern VAGUE =

@@ -16,6 +16,7 @@ import io.tailrace.client.RecordFormat;
 import io.tailrace.client.Start;
 import io.tailrace.client.TableChange;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.TestOptions;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
@@ -29,7 +30,6 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordDeserializationException;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -79,7 +79,7 @@ final class JavaTableIT {
     }
 
     private static void eventually(ThrowingRunnable assertions) {
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(assertions);
+        Eventually.await().atMost(Duration.ofSeconds(60)).untilAsserted(assertions);
     }
 
     @Test

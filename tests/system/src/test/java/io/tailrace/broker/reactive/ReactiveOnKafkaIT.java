@@ -12,6 +12,7 @@ import io.tailrace.client.OnFailure;
 import io.tailrace.client.Processing;
 import io.tailrace.client.ShareGroup;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.KafkaCluster;
 import io.vertx.core.Vertx;
@@ -24,7 +25,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -69,7 +69,7 @@ class ReactiveOnKafkaIT {
     }
 
     private static void expect(LiveTable<String, String> table, Map<String, String> rows) {
-        Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> assertThat(table.toMap())
+        Eventually.await().atMost(TIMEOUT).untilAsserted(() -> assertThat(table.toMap())
                 .isEqualTo(rows));
     }
 
@@ -117,7 +117,7 @@ class ReactiveOnKafkaIT {
                         .run()
                         .subscribeAsCompletionStage())
                 .toList();
-        Awaitility.await()
+        Eventually.await()
                 .atMost(TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
                 .until(() -> workers.getFirst().isDone()

@@ -22,6 +22,7 @@ import io.tailrace.client.ShareGroup;
 import io.tailrace.client.SharedRecord;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Eventually;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +34,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordDeserializationException;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -98,7 +98,7 @@ class ShareProcessingIT {
     }
 
     private void until(Callable<Boolean> condition) {
-        Awaitility.await().atMost(TIMEOUT).until(() -> !failures.isEmpty() || condition.call());
+        Eventually.await().atMost(TIMEOUT).until(() -> !failures.isEmpty() || condition.call());
         assertThat(failures).isEmpty();
     }
 

@@ -14,6 +14,7 @@ import io.tailrace.client.Producer;
 import io.tailrace.client.ShareGroup;
 import io.tailrace.client.SharedRecord;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.TestOptions;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
@@ -27,7 +28,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -91,7 +91,7 @@ class ShareWorkersIT {
     }
 
     private void until(Callable<Boolean> condition) {
-        Awaitility.await().atMost(TIMEOUT).until(() -> !failures.isEmpty() || condition.call());
+        Eventually.await().atMost(TIMEOUT).until(() -> !failures.isEmpty() || condition.call());
         assertThat(failures).isEmpty();
     }
 

@@ -12,6 +12,7 @@ import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.NodeLoad;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.support.Eventually;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -26,7 +27,6 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -56,7 +56,7 @@ class LoadReportTest {
         assertThat(on(report::next).isComplete()).isFalse();
         long timer = on(() -> report.start(vertx));
         for (int controllers = 0; controllers < 2; controllers++) {
-            Awaitility.await().atMost(60, TimeUnit.SECONDS).until(() -> on(() -> report.answered(TAKEN)));
+            Eventually.await().atMost(60, TimeUnit.SECONDS).until(() -> on(() -> report.answered(TAKEN)));
             NodeLoad first = on(report::next);
             assertThat(first.fromStart()).isEqualTo(controllers > 0);
             assertThat(first.isComplete()).isFalse();

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.broker.peer.ClusterFormation.Identity;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.metadata.QuorumView;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -24,7 +25,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntSupplier;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,7 +112,7 @@ class ClusterFormationTest {
                             (node, directory, at, observes) -> Future.succeededFuture());
         }
 
-        Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> {
+        Eventually.await().untilAsserted(() -> {
             assertThat(formations.get(1).addressOf(3)).contains(address(3));
             assertThat(formations.get(2).addressOf(2)).contains(address(2));
         });
@@ -129,7 +129,7 @@ class ClusterFormationTest {
         known.set(1);
         List<PeerAddress> told = List.of(new PeerAddress(NAME, port));
         Future<Identity> first = node(1, told, 3).identify(Optional.empty(), false);
-        Awaitility.await().atMost(TIMEOUT).until(() -> lookups.get() >= 3);
+        Eventually.await().until(() -> lookups.get() >= 3);
         assertThat(first.isComplete()).isFalse();
         Future<Identity> second = node(2, told, 3).identify(Optional.empty(), false); // it knows of the first
         Future<Identity> third = node(3, told, 3).identify(Optional.empty(), false);
@@ -172,7 +172,7 @@ class ClusterFormationTest {
                 "directory 1",
                 () -> view(-1),
                 (node, directory, at, observes) -> Future.failedFuture(""));
-        Awaitility.await().atMost(TIMEOUT).until(() -> admitted.contains(true));
+        Eventually.await().until(() -> admitted.contains(true));
     }
 
     @Test
@@ -195,7 +195,7 @@ class ClusterFormationTest {
                         "directory 2",
                         () -> new QuorumView(requests.get() == 0 ? -1 : 1, 1, 1, view(1).voters(), observers),
                         (node, directory, at, observes) -> Future.failedFuture("not the leader"));
-        Awaitility.await().atMost(TIMEOUT).until(() -> requests.get() >= 2);
+        Eventually.await().until(() -> requests.get() >= 2);
     }
 
     @Test
@@ -218,12 +218,12 @@ class ClusterFormationTest {
                 "directory 2",
                 () -> new QuorumView(1, 2, 1, view(1).voters(), List.of()),
                 (node, directory, at, observes) -> Future.failedFuture("not the leader"));
-        Awaitility.await().atMost(TIMEOUT).until(() -> requests.get() >= 3);
+        Eventually.await().until(() -> requests.get() >= 3);
         assertThat(removals).as("the leader is of an earlier term").hasValue(0);
 
         leaderTerm.set(2);
 
-        Awaitility.await().atMost(TIMEOUT).until(() -> removals.get() == 1);
+        Eventually.await().until(() -> removals.get() == 1);
     }
 
     @Test
@@ -250,10 +250,10 @@ class ClusterFormationTest {
 
         admits.set(false);
         voter.set("of another process");
-        Awaitility.await().atMost(TIMEOUT).until(() -> second.conflict().isPresent());
+        Eventually.await().until(() -> second.conflict().isPresent());
 
         admits.set(true);
-        Awaitility.await().atMost(TIMEOUT).until(() -> second.conflict().isEmpty());
+        Eventually.await().until(() -> second.conflict().isEmpty());
         assertThat(voter).hasValue("own");
     }
 
@@ -289,7 +289,7 @@ class ClusterFormationTest {
 
         member(3, told, "the cluster", () -> -1);
 
-        Awaitility.await().atMost(TIMEOUT).until(() -> admitted.contains(3));
+        Eventually.await().until(() -> admitted.contains(3));
     }
 
     @Test
@@ -331,7 +331,7 @@ class ClusterFormationTest {
         ClusterFormation first = member(1, told, "ours", () -> 1);
         AtomicInteger leader = new AtomicInteger(-1);
         ClusterFormation second = member(2, told, "theirs", leader::get);
-        Awaitility.await().atMost(TIMEOUT).until(() -> second.conflict().isPresent());
+        Eventually.await().until(() -> second.conflict().isPresent());
         assertThat(second.conflict().orElseThrow()).contains("cluster theirs, but node 1 to cluster ours");
         assertThat(first.conflict())
                 .as("a node without a controller serves nobody")
@@ -339,9 +339,9 @@ class ClusterFormationTest {
 
         leader.set(2);
 
-        Awaitility.await().atMost(TIMEOUT).until(() -> first.conflict().isPresent());
+        Eventually.await().until(() -> first.conflict().isPresent());
         known.set(0);
-        Awaitility.await().atMost(TIMEOUT).until(() -> first.conflict().isEmpty());
+        Eventually.await().until(() -> first.conflict().isEmpty());
     }
 
     @Test
@@ -361,7 +361,7 @@ class ClusterFormationTest {
         ClusterFormation leader = member(1, all, "the cluster", () -> 1);
         await(leader.checkReleases());
         PeerVerticle old = earlierNode(2, "this is cluster x", 1);
-        Awaitility.await().atMost(TIMEOUT).until(() -> leader.isTooOld(2));
+        Eventually.await().until(() -> leader.isTooOld(2));
 
         var join = new FormationMessages.Join(2, "directory", address(2), "the cluster", false);
         assertThatThrownBy(() -> await(old.call(address(1), PeerVerticle.JOIN, join.encode(), TIMEOUT.toMillis())))
@@ -371,7 +371,7 @@ class ClusterFormationTest {
 
         await(vertx.undeploy(old.deploymentID()));
         member(2, all, "the cluster", () -> 1);
-        Awaitility.await().atMost(TIMEOUT).until(() -> !leader.isTooOld(2));
+        Eventually.await().until(() -> !leader.isTooOld(2));
     }
 
     @Test
@@ -413,7 +413,7 @@ class ClusterFormationTest {
 
     private void awaitRounds(int rounds) {
         int end = lookups.get() + rounds;
-        Awaitility.await().atMost(TIMEOUT).until(() -> lookups.get() >= end);
+        Eventually.await().until(() -> lookups.get() >= end);
     }
 
     private void oneBeginsAndTwoJoin(List<PeerAddress> told, int nodes) throws Exception {

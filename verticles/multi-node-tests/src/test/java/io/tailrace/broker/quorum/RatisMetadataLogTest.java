@@ -21,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,7 +100,7 @@ class RatisMetadataLogTest {
 
             quorum.startAgain(1);
             quorum.awaitTexts(1, "before");
-            Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> isLedAfterTheSkippedTerms(quorum));
+            Eventually.await().atMost(Duration.ofSeconds(30)).until(() -> isLedAfterTheSkippedTerms(quorum));
             quorum.append("after");
             for (int node = 1; node <= 3; node++) {
                 quorum.awaitTexts(node, "before", "after");

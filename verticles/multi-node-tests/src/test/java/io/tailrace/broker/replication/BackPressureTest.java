@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -119,7 +118,7 @@ class BackPressureTest {
         controller.fence(2, true);
         assertThat(append(key, sequence)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
         controller.fence(2, false);
-        Awaitility.await()
+        Eventually.await()
                 .atMost(Duration.ofSeconds(60))
                 .until(() -> controller.partition("pipelined").isr().size() == 2);
 

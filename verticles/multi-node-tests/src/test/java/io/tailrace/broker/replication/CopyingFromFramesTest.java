@@ -20,6 +20,7 @@ import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
 import io.tailrace.protocol.record.IntactBatches;
 import io.tailrace.protocol.time.SteadyClock;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
@@ -39,7 +40,6 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -256,7 +256,7 @@ class CopyingFromFramesTest {
     }
 
     private static void until(Callable<Boolean> condition) {
-        Awaitility.await()
+        Eventually.await()
                 .atMost(Duration.ofMillis(TIMEOUT_MS))
                 .pollInterval(Duration.ofMillis(10))
                 .until(condition);

@@ -17,6 +17,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -34,7 +35,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -221,7 +221,7 @@ class CopyingInLanesTest {
     }
 
     private static void until(Callable<Boolean> condition) {
-        Awaitility.await()
+        Eventually.await()
                 .atMost(Duration.ofMillis(TIMEOUT_MS))
                 .pollInterval(Duration.ofMillis(10))
                 .until(condition);

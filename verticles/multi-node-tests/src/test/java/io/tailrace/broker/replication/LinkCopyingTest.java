@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
@@ -69,7 +69,7 @@ class LinkCopyingTest {
             }
         }
         for (PartitionKey key : keys) {
-            Awaitility.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> nodes.values().stream()
+            Eventually.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> nodes.values().stream()
                     .allMatch(node -> node.described(key)
                             .filter(it -> it.logEndOffset() == 10)
                             .isPresent()));

@@ -38,7 +38,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -151,7 +150,7 @@ class LinkReplicaTransportTest {
 
     private Node connectedFollower(PeerAddress leader) throws Exception {
         Node follower = follower(SECRET, leader);
-        Awaitility.await()
+        Eventually.await()
                 .atMost(Duration.ofMillis(TIMEOUT_MS))
                 .pollDelay(Duration.ZERO)
                 .ignoreExceptionsMatching(failure -> failure.getCause() instanceof TimeoutException)
@@ -190,7 +189,7 @@ class LinkReplicaTransportTest {
     }
 
     private void allIsGivenBack() {
-        Awaitility.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> lent.stream()
+        Eventually.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> lent.stream()
                 .allMatch(memory -> memory.refCnt() == 0));
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import static io.tailrace.support.Eventually.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.Append;
@@ -122,7 +122,7 @@ class NewLeaderTest {
     @Test
     void aReplacedLeaderWithARenewedLeaseNamesNoPreferredReplica() {
         PartitionKey key = electedWithAnUncommittedRecord();
-        await().untilAsserted(() -> {
+        await().atMost(Duration.ofSeconds(10)).untilAsserted(() -> {
             fetchAtTheEnd(key);
             assertThat(fetchPreferringFollower(key).preferredReplica()).isEqualTo(2);
         });
@@ -168,10 +168,12 @@ class NewLeaderTest {
     @Test
     void aConsumerIsToldTheEndOnlyByALeaderThatKnowsIt() {
         PartitionKey key = electedWithAnUncommittedRecord();
-        await().untilAsserted(() -> assertThat(node.fetched(key, 0)).isEqualTo(Errors.OFFSET_NOT_AVAILABLE));
+        await().atMost(Duration.ofSeconds(10))
+                .untilAsserted(() -> assertThat(node.fetched(key, 0)).isEqualTo(Errors.OFFSET_NOT_AVAILABLE));
 
         fetchAtTheEnd(key);
-        await().untilAsserted(() -> assertThat(node.fetched(key, 1)).isEqualTo(Errors.NONE));
+        await().atMost(Duration.ofSeconds(10))
+                .untilAsserted(() -> assertThat(node.fetched(key, 1)).isEqualTo(Errors.NONE));
 
         node.hasLease(false);
         assertThat(node.fetched(key, 1)).isEqualTo(Errors.OFFSET_NOT_AVAILABLE);

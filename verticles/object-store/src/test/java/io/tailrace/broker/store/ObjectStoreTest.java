@@ -4,6 +4,7 @@ package io.tailrace.broker.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.support.Eventually;
 import io.tailrace.support.LogLines;
 import io.tailrace.support.Minio;
 import io.vertx.core.Vertx;
@@ -27,7 +28,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -280,7 +280,7 @@ final class ObjectStoreTest {
         bucket.hangs = true;
         try (ObjectStore store = open(bucket.endpoint, "bucket", 100)) {
             assertThatThrownBy(() -> write(store, "x", new byte[1])).hasMessageContaining("100 ms");
-            Awaitility.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> bucket.connections.get() == 0);
+            Eventually.await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> bucket.connections.get() == 0);
             assertThat(dir).isEmptyDirectory();
         }
     }
