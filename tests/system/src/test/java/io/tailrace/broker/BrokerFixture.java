@@ -74,6 +74,11 @@ public final class BrokerFixture extends StockClients implements AutoCloseable {
         return this;
     }
 
+    /** Returns whether a warning or error since the node's last start contains this text. */
+    boolean hasLogged(String part) {
+        return log.contains(part);
+    }
+
     public Broker broker() {
         return broker;
     }

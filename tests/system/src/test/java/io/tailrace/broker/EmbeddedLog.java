@@ -88,6 +88,10 @@ public final class EmbeddedLog extends AppenderBase<ILoggingEvent> {
         }
     }
 
+    synchronized boolean contains(String part) {
+        return text.indexOf(part) >= 0;
+    }
+
     /** Stops collecting, and returns the lines. */
     synchronized String finish() {
         root.detachAppender(this);

@@ -125,7 +125,11 @@ class FixturesIT {
         });
         BrokerFixture.await(caused.future());
         if (fault == Fault.LEAK) {
-            NodeProbe.reportLeaks();
+            // Another test's thread may take the leak from Netty's queue and log it later. A stopping node ignores it.
+            Eventually.until(() -> {
+                NodeProbe.reportLeaks();
+                return node.hasLogged("LEAK: ");
+            });
         }
     }
 }
