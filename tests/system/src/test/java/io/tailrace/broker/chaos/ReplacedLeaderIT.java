@@ -4,6 +4,7 @@ package io.tailrace.broker.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.RunsAlone;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.broker.gateway.TokenRulesIT;
@@ -68,6 +69,10 @@ final class ReplacedLeaderIT {
 
     private static final String TOPIC = "news";
     private static final String SCHEMA = "{'schema':'\\'string\\''}";
+
+    /** Each waiting read reserves memory for its response, and an eighth of the heap must suffice for all of them. */
+    private static final List<String> JVM = List.of(
+            "-Xmx2g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dio.netty.leakDetection.samplingInterval=1");
 
     /** These describe the connection, the node, or its committed metadata. It disconnects clients that keep asking. */
     private static final Set<String> OWN_APIS = words(
@@ -233,6 +238,7 @@ final class ReplacedLeaderIT {
         String bootstrap = "controller.quorum.bootstrap.servers";
         cluster.start(
                 node,
+                NodeJvm.tailrace(node == 1 ? JVM : NodeJvm.SMALL),
                 "http.port",
                 httpPorts.get(node).toString(),
                 "cluster.advertised.host",
@@ -416,6 +422,9 @@ final class ReplacedLeaderIT {
                 method,
                 path + query,
                 isRead ? "" : BODIES.getOrDefault(pattern, pattern.contains("/subjects/") ? SCHEMA : "{}"));
+        assertThat(response)
+                .as("the request must reach its route")
+                .doesNotMatch("503 .*take the memory for responses.*");
         if (!(isRead && OWN_READS.contains(pattern))) {
             assertThat(response).matches("(?s)" + RESPONSES.getOrDefault(route, "50[034] (?!.*\"internal\").*"));
         }
