@@ -284,10 +284,13 @@ final class GatewayClusterIT {
                             .map(it -> ((JsonObject) it).getString("group"))
                             .collect(Collectors.toSet()))
                     .containsAll(groups);
-            JsonObject group = get(node, "/v1/admin/groups/group-0");
-            assertThat(group.getJsonArray("offsets")).hasSize(PARTITIONS).allSatisfy(it -> assertThat(
-                            ((JsonObject) it).getLong("end"))
-                    .isEqualTo(2));
+            int asked = node;
+            // End offsets may be a second old.
+            cluster.eventually(
+                    () -> assertThat(get(asked, "/v1/admin/groups/group-0").getJsonArray("offsets"))
+                            .hasSize(PARTITIONS)
+                            .allSatisfy(it ->
+                                    assertThat(((JsonObject) it).getLong("end")).isEqualTo(2)));
         }
     }
 
