@@ -23,7 +23,10 @@ public final class NodeJvm {
     private static final String AOT_CACHE = "-XX:AOTCache=";
 
     /** The JVM flags of a test node, unless the test is about the heap. Tests are too short to profit from the optimizing compiler. */
-    public static final List<String> SMALL = List.of("-Xmx256m", "-XX:+UseSerialGC", QUICK_COMPILER);
+    public static final List<String> SMALL = withHeap("256m");
+
+    /** Makes the leak detection track every buffer. Nodes with the flags of {@link #SMALL} do so by default. */
+    public static final String TRACK_ALL_BUFFERS = "-Dio.netty.leakDetection.samplingInterval=1";
 
     /** The jar that the build has packaged before the tests. Other jars in its directory may be stale. */
     private static final String PACKAGED = System.getProperty("tailrace.test.jar", "");
@@ -54,6 +57,12 @@ public final class NodeJvm {
 
     private NodeJvm() {}
 
+    /** Returns the JVM flags of a test node with a heap of the given size, such as {@code 2g}, and with further flags. */
+    public static List<String> withHeap(String size, String... others) {
+        return Stream.concat(Stream.of("-Xmx" + size, "-XX:+UseSerialGC", QUICK_COMPILER), Stream.of(others))
+                .toList();
+    }
+
     /** Returns the command that runs {@code tailrace} with these JVM flags, and with all checks. The caller appends the arguments. */
     public static List<String> tailrace(List<String> flags) {
         return checked(flags, NodeProbe.class);
@@ -65,7 +74,7 @@ public final class NodeJvm {
         if (flags.equals(SMALL)) {
             // Each tracked buffer keeps a stack trace on the heap, so tests with their own limits keep Netty's
             // sampling.
-            all.add("-Dio.netty.leakDetection.samplingInterval=1");
+            all.add(TRACK_ALL_BUFFERS);
         }
         all.addAll(flags);
         return withNodeLog(program(all, main.getName()));

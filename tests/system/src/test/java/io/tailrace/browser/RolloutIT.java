@@ -62,9 +62,7 @@ final class RolloutIT {
     private static final String LOGIN = "shop:secret";
 
     /** The node that restarts last has three quarters of the pages by then, so a full run has the launcher's heap. */
-    private static final List<String> JVM_FLAGS = NodeJvm.SMALL.stream()
-            .map(it -> IS_FULL && it.startsWith("-Xmx") ? "-Xmx512m" : it)
-            .toList();
+    private static final List<String> JVM_FLAGS = IS_FULL ? NodeJvm.withHeap("512m") : NodeJvm.SMALL;
 
     /** The port of HAProxy, and then those of the nodes. */
     private final List<Integer> ports = Stream.generate(FreePorts::one).limit(5).toList();

@@ -71,8 +71,7 @@ final class ReplacedLeaderIT {
     private static final String SCHEMA = "{'schema':'\\'string\\''}";
 
     /** Each waiting read reserves memory for its response, and an eighth of the heap must suffice for all of them. */
-    private static final List<String> JVM = List.of(
-            "-Xmx2g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dio.netty.leakDetection.samplingInterval=1");
+    private static final List<String> JVM = NodeJvm.withHeap("2g", NodeJvm.TRACK_ALL_BUFFERS);
 
     /** These describe the connection, the node, or its committed metadata. It disconnects clients that keep asking. */
     private static final Set<String> OWN_APIS = words(
