@@ -21,7 +21,14 @@ public final class Eventually {
 
     /** Waits until the condition returns true. An exception fails at once. */
     public static void until(Callable<Boolean> condition) {
-        await().pollInSameThread().pollInterval(Duration.ofMillis(10)).until(condition);
+        until(TIMEOUT, condition);
+    }
+
+    public static void until(Duration timeout, Callable<Boolean> condition) {
+        await().atMost(timeout)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(10))
+                .until(condition);
     }
 
     /** Repeats the assertions until they throw nothing. */

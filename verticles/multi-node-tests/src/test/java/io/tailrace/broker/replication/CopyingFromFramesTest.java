@@ -256,10 +256,7 @@ class CopyingFromFramesTest {
     }
 
     private static void until(Callable<Boolean> condition) {
-        Eventually.await()
-                .atMost(Duration.ofMillis(TIMEOUT_MS))
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition);
+        Eventually.until(Duration.ofMillis(TIMEOUT_MS), condition);
     }
 
     /** Leaves the leader's writes in the queue of its socket, as a follower that does not read would. */

@@ -221,10 +221,7 @@ class CopyingInLanesTest {
     }
 
     private static void until(Callable<Boolean> condition) {
-        Eventually.await()
-                .atMost(Duration.ofMillis(TIMEOUT_MS))
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition);
+        Eventually.until(Duration.ofMillis(TIMEOUT_MS), condition);
     }
 
     /** Counts the bytes of responses at the sockets, by the thread that writes or reads them. */
