@@ -87,6 +87,24 @@ final class SourceRulesTest {
         assertThat(found).isEmpty();
     }
 
+    /** Without a handler, Vert.x logs an error for a closed connection, although the caller handles that failure. */
+    @Test
+    void httpRequestsHaveAnExceptionHandler() {
+        Pattern opens = Pattern.compile("\\.request\\(\\w");
+        Pattern handles = Pattern.compile("\\b(request|open)\\.exceptionHandler\\(");
+        List<Source> callers = SOURCES.stream()
+                .filter(MAIN)
+                .filter(source -> source.lines().contains("import io.vertx.core.http.HttpClient;"))
+                .filter(source -> !matches(source, opens).isEmpty())
+                .toList();
+        assertThat(callers).isNotEmpty();
+        assertThat(callers.stream()
+                        .filter(source -> matches(source, handles).isEmpty())
+                        .map(Source::path))
+                .as("call request.exceptionHandler before the request is sent")
+                .isEmpty();
+    }
+
     @Test
     void everyPackageHasAPackageInfo() {
         Set<String> packages = SOURCES.stream()
