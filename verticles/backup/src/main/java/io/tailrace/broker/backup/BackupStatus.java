@@ -186,6 +186,7 @@ public final class BackupStatus {
     private static String describeMissingReport(ClusterImage image) {
         return image.controllerId() < 0
                 ? "the cluster has no controller"
-                : "the controller, node " + image.controllerId() + ", waits for the store or has no backup.to";
+                : "the controller, node " + image.controllerId()
+                        + ", is overloaded, waits for the store, or has no backup.to";
     }
 }

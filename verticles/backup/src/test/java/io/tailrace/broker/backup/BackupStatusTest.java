@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 final class BackupStatusTest {
 
     private static final long HOUR_MS = 3_600_000;
+    private static final MetadataView NO_METADATA = new FixedMetadata(ClusterImage.empty(""));
 
     private final Random random = new Random(1);
     private final ModelLogs logs = new ModelLogs(random);
@@ -97,7 +98,7 @@ final class BackupStatusTest {
 
     @Test
     void reportsAnOverduePointAfterTheClockWasSetBack() {
-        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), NO_METADATA, () -> steadyMs);
         status.state(cluster.state);
         assertThat(status.problemCount(nowMs - HOUR_MS)).isZero();
 
@@ -109,7 +110,7 @@ final class BackupStatusTest {
 
     @Test
     void failsOnlyWhenAPointIsOverdueOrDataIsLost() {
-        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), NO_METADATA, () -> steadyMs);
         assertThat(status.failure(nowMs, 0)).isEmpty();
         assertThat(status.failure(nowMs, HOUR_MS)).get().asString().contains("no complete restore point is known");
 
@@ -126,8 +127,20 @@ final class BackupStatusTest {
     }
 
     @Test
+    void namesOverloadAsACauseOfAnOverduePoint() {
+        MetadataView metadata = new FixedMetadata(ClusterImage.empty("").withController(1));
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), metadata, () -> steadyMs);
+        status.state(cluster.state);
+
+        assertThat(status.failure(cluster.state.lastPointMs() + HOUR_MS, HOUR_MS))
+                .get()
+                .asString()
+                .contains("the controller, node 1, is overloaded, waits for the store, or has no backup.to");
+    }
+
+    @Test
     void nothingIsVerifiedBeforeTheFirstPoint() {
-        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), NO_METADATA, () -> steadyMs);
 
         status.state(new BackupState("f", 0, 0, "", 0, nowMs, 0, List.of(), List.of(), List.of()));
 
@@ -136,7 +149,7 @@ final class BackupStatusTest {
 
     @Test
     void hasNoAgeAfterAStartUntilItKnowsTheStoredPoint() {
-        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), NO_METADATA, () -> steadyMs);
         long startedMs = cluster.state.lastPointMs() + HOUR_MS;
         assertThat(status.ageSeconds(BackupState::lastWholeMs, startedMs, startedMs + 2_000))
                 .isNaN();
@@ -152,7 +165,7 @@ final class BackupStatusTest {
 
     @Test
     void keepsTheKnownPointWhenARestartedControllerCannotReadTheStore() {
-        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), new NoMetadata(), () -> steadyMs);
+        BackupStatus status = new BackupStatus(ModelCluster.rules(HOUR_MS, 0), NO_METADATA, () -> steadyMs);
         status.state(cluster.state);
         String pointMs = Long.toString(cluster.state.lastPointMs());
 
@@ -167,12 +180,7 @@ final class BackupStatusTest {
                 .containsEntry(BackupProtocol.PROBLEM, "the store has disappeared");
     }
 
-    private static final class NoMetadata implements MetadataView {
-        @Override
-        public ClusterImage image() {
-            return ClusterImage.empty("");
-        }
-
+    private record FixedMetadata(ClusterImage image) implements MetadataView {
         @Override
         public void onChange(Consumer<ClusterImage> listener) {}
     }
