@@ -21,9 +21,37 @@ record Checkpoint(Uuid viewId, Uuid sourceId, List<Place> places, boolean isBuil
 
     private static final int VERSION = 1;
 
-    /** The next offset to derive, with the epoch and the timestamp of what precedes it; each is -1 if unknown. */
-    record Place(long offset, int leaderEpoch, long timestampMs) {
+    /**
+     * The next offset to derive, with the epoch and the timestamp of what precedes it; each is -1 if unknown.
+     *
+     * @param gap null unless rows may have missed a change
+     */
+    record Place(long offset, int leaderEpoch, long timestampMs, @Nullable Gap gap) {
         static final Place START = new Place(0, -1, -1);
+
+        Place(long offset, int leaderEpoch, long timestampMs) {
+            this(offset, leaderEpoch, timestampMs, null);
+        }
+
+        Place with(@Nullable Gap other) {
+            return new Place(offset, leaderEpoch, timestampMs, other);
+        }
+
+        private JsonArray encode() {
+            JsonArray fields = JsonArray.of(offset, leaderEpoch, timestampMs);
+            return gap == null
+                    ? fields
+                    : fields.add(JsonArray.of(gap.lastBeforeMs(), gap.untilOffset(), gap.untilMs()));
+        }
+
+        private static Place decode(JsonArray fields) {
+            JsonArray gap = fields.size() > 3 ? fields.getJsonArray(3) : null;
+            return new Place(
+                    fields.getLong(0),
+                    fields.getInteger(1),
+                    fields.getLong(2),
+                    gap == null ? null : new Gap(gap.getLong(0), gap.getLong(1), gap.getLong(2)));
+        }
     }
 
     /** @param truncation the newest TRUNCATE, which also hides older records that other partitions still have */
@@ -38,7 +66,7 @@ record Checkpoint(Uuid viewId, Uuid sourceId, List<Place> places, boolean isBuil
 
     String encode() {
         JsonArray positions = new JsonArray();
-        places.forEach(it -> positions.add(JsonArray.of(it.offset, it.leaderEpoch, it.timestampMs)));
+        places.forEach(it -> positions.add(it.encode()));
         return new JsonObject()
                 .put("version", VERSION)
                 .put("view", viewId.toString())
@@ -64,7 +92,7 @@ record Checkpoint(Uuid viewId, Uuid sourceId, List<Place> places, boolean isBuil
         }
         List<Place> places = json.getJsonArray("positions").stream()
                 .map(JsonArray.class::cast)
-                .map(it -> new Place(it.getLong(0), it.getInteger(1), it.getLong(2)))
+                .map(Place::decode)
                 .toList();
         String truncation = json.getString("truncation");
         return new Checkpoint(

@@ -122,7 +122,8 @@ final class Deriver {
         } else if (partition.needsComparison) {
             compare(partition, read, result, nowMs);
         } else if (result instanceof SourceRead.Changes it && !mayHaveMissed(partition, it, from, wallMs)) {
-            partition.onChanges(read, it, nowMs);
+            boolean isCompacted = it.hasGap() && from.tombstonesMs.isPresent();
+            partition.onChanges(read, it, isCompacted ? Gap.foundIn(it.log(), from.isImported, wallMs) : null, nowMs);
         } else if (partition.head() != null) {
             partition.onFailure("", nowMs); // A halt reports the stored position, so the queue must drain first.
         } else if (result instanceof SourceRead.OutOfRange it) {
@@ -234,7 +235,7 @@ final class Deriver {
         if (source == null || partitions.stream().anyMatch(it -> it.needsComparison)) {
             return List.of();
         }
-        ViewBatch batch = new ViewBatch(store, saved.contents(), maxBatchBytes, partitions.size() > 1);
+        ViewBatch batch = new ViewBatch(store, saved.contents(), maxBatchBytes, partitions);
         if (nowMs >= expiryDueMs) {
             byte[] next = batch.expire(completeMs - NOTE_RETENTION_MS, expiryFrom);
             expiryFrom = next == null ? ViewStore.AGES : next;

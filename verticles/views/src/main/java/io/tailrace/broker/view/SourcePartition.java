@@ -53,6 +53,11 @@ final class SourcePartition {
     private String failure = "";
     private @Nullable Halt halt;
 
+    /** The gap of the last read that had one, and the offset at which that read ended. */
+    private @Nullable Gap readGap;
+
+    private long readGapEnd;
+
     SourcePartition(int index, Place place) {
         this.index = index;
         this.place = place;
@@ -129,7 +134,12 @@ final class SourcePartition {
         retryMs = nowMs + BACKOFF.delayMs(failures++);
     }
 
-    void onChanges(SourceRead read, SourceRead.Changes found, long nowMs) {
+    /** @param gap null unless compaction has removed records from the range of this read */
+    void onChanges(SourceRead read, SourceRead.Changes found, @Nullable Gap gap, long nowMs) {
+        if (gap != null) {
+            readGap = gap;
+            readGapEnd = found.nextOffset();
+        }
         failures = 0;
         failure = "";
         halt = found.changes().isEmpty() ? null : halt;
@@ -166,15 +176,22 @@ final class SourcePartition {
         Change change = queue.remove().change;
         queuedBytes -= change.heapBytes();
         place = new Place(
-                change.offset() + 1, change.leaderEpoch(), change.stamp().timestampMs());
+                change.offset() + 1, change.leaderEpoch(), change.stamp().timestampMs(), place.gap());
         truncationFrom = ViewStore.IDS;
         halt = null;
         passHiddenRecords();
     }
 
+    /** Markers and aborted records before a gap may be taken for one, which only makes the view more careful. */
     private void passHiddenRecords() {
-        if (queue.isEmpty() && readOffset > place.offset()) {
-            place = new Place(readOffset, readEpoch, place.timestampMs());
+        Change next = head();
+        long nextOffset = next == null ? readOffset : next.offset();
+        Gap gap = place.offset() < Math.min(nextOffset, readGapEnd) ? readGap : place.gap();
+        if (gap != null) {
+            place = place.with(gap.at(nextOffset, place.timestampMs(), next == null ? null : next.stamp()));
+        }
+        if (next == null && readOffset > place.offset()) {
+            place = new Place(readOffset, readEpoch, place.timestampMs(), place.gap());
         }
     }
 
@@ -207,7 +224,8 @@ final class SourcePartition {
     }
 
     void continueAt(Place next) {
-        place = next;
+        place = next.with(place.gap());
+        readGapEnd = 0;
         readOffset = next.offset();
         readEpoch = next.leaderEpoch();
         queue.clear();

@@ -21,6 +21,7 @@ final class ViewBatch {
 
     private final StoreReader store;
     private final int maxBytes;
+    private final List<SourcePartition> partitions;
     private final boolean hasManyPartitions;
     private final List<ViewRecord> records = new ArrayList<>();
     private final Map<String, ViewRecord> byKey = new HashMap<>();
@@ -32,10 +33,11 @@ final class ViewBatch {
     private String keyShape;
     private @Nullable Stamp truncation;
 
-    ViewBatch(StoreReader store, Checkpoint.Contents before, int maxBytes, boolean hasManyPartitions) {
+    ViewBatch(StoreReader store, Checkpoint.Contents before, int maxBytes, List<SourcePartition> partitions) {
         this.store = store;
         this.maxBytes = maxBytes;
-        this.hasManyPartitions = hasManyPartitions;
+        this.partitions = partitions;
+        this.hasManyPartitions = partitions.size() > 1;
         this.rows = before.rows();
         this.unreadableRows = before.unreadableRows();
         this.lastUnreadable = before.lastUnreadable();
@@ -114,7 +116,7 @@ final class ViewBatch {
 
     /** Another partition has a newer version of the row, but a new key may still need the long values of this one. */
     private void applyHidden(String id, Change change) {
-        String before = value(hiddenKey(id, change.stamp()));
+        String before = gap(change) == null ? value(hiddenKey(id, change.stamp())) : null;
         String after = null;
         if (change.action() instanceof Change.Put put && put.hasPlaceholders()) {
             String previous = put.oldId() == null ? before : value(movedKey(put.oldId(), change));
@@ -153,13 +155,12 @@ final class ViewBatch {
             if (latest != null && change.stamp().isRepeatedAfter(latest.stamp())) {
                 return; // The stored value is newer than this row, and may belong to another tenant.
             }
-            String previous = put.oldId() == null ? row(latest) : movedRow(put.oldId(), change, latest);
+            String previous = put.oldId() == null ? rowBefore(change, latest) : movedRow(put.oldId(), change, latest);
             if (previous == null) {
-                reject(
-                        id,
-                        change,
-                        "it omits an unchanged long value, and the view has no earlier version of the row",
-                        latest);
+                String cause = put.oldId() == null && row(latest) != null
+                        ? "compaction of the source may have removed the record that has it"
+                        : "the view has no earlier version of the row";
+                reject(id, change, "it omits an unchanged long value, and " + cause, latest);
                 return;
             }
             row = Placeholders.fill(row, previous);
@@ -171,6 +172,24 @@ final class ViewBatch {
             keyShape = change.keyShape().isEmpty() ? keyShape : change.keyShape();
             replace(latest, record);
         }
+    }
+
+    /**
+     * Returns the version of a row that directly precedes a change, or null if that is unknown. An older version would have outdated
+     * long values, which may belong to another tenant.
+     */
+    private @Nullable String rowBefore(Change change, @Nullable Latest latest) {
+        Gap gap = gap(change);
+        if (gap == null || latest == null) {
+            return row(latest);
+        }
+        return latest.stamp().partition() == change.stamp().partition() && gap.precedes(latest.stamp())
+                ? row(latest)
+                : null;
+    }
+
+    private @Nullable Gap gap(Change change) {
+        return partitions.get(change.stamp().partition()).place().gap();
     }
 
     /** Returns the row from before a change of its primary key. The deletion of the old id has normally saved it in a note, but that
@@ -186,7 +205,8 @@ final class ViewBatch {
             return row(own);
         }
         Latest old = latest(oldId);
-        return moved != null || old == null || old.stamp().hides(change.stamp()) ? null : row(old);
+        boolean mayLackDeletion = partitions.stream().anyMatch(it -> it.place().gap() != null);
+        return moved != null || mayLackDeletion || old == null || old.stamp().hides(change.stamp()) ? null : row(old);
     }
 
     private static String movedKey(String oldId, Change change) {
@@ -196,7 +216,11 @@ final class ViewBatch {
     private void delete(String id, Change change, boolean isMove, @Nullable Latest latest) {
         if (isMove) {
             keepMoved(
-                    id, change, latest != null && change.stamp().isRepeatedAfter(latest.stamp()) ? null : row(latest));
+                    id,
+                    change,
+                    latest != null && change.stamp().isRepeatedAfter(latest.stamp())
+                            ? null
+                            : rowBefore(change, latest));
         }
         if (hasManyPartitions) {
             replace(latest, new ViewRecord(ViewRecord.DELETED + id, "{}", change.stamp()));

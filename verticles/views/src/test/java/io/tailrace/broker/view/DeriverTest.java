@@ -239,6 +239,60 @@ class DeriverTest {
     }
 
     @Test
+    void aLongValueThatCompactionHasRemovedIsNotReplacedByAnOlderOne() {
+        ModelView view = withRowOfTenantA()
+                .write(0, key(1), event("d", 2, null))
+                .write(0, key(1), null)
+                .write(0, key(1), event("c", 3, row("b", "of b")))
+                .write(0, key(2), event("c", 4, row("a", "other")))
+                .write(0, key(1), event("u", 5, row("b", UNCHANGED)))
+                .compact(0, 6);
+        view.readRecords = 1;
+
+        view.step(false); // The next leader reads no gap.
+        assertThat(view.failOver().run().rows()).containsExactly("a/2={'v':'other'}");
+        assertThat(view.status().unreadableRows()).isOne();
+        assertThat(view.status().lastUnreadable()).contains("offset 5", "compaction of the source");
+    }
+
+    @Test
+    void aGapLeavesTheLongValuesOfLaterRowsAndLaterUpdates() {
+        for (boolean isImported : List.of(false, true)) {
+            ModelView view = withRowOfTenantA()
+                    .write(0, key(2), event("c", 2, row("a", "removed")))
+                    .write(0, key(2), event("u", 3, row("a", "after the gap")))
+                    .compact(0, 3)
+                    .write(0, key(2), event("u", 4, row("b", UNCHANGED)));
+            view.isImported = isImported;
+
+            view.run().write(0, key(1), event("u", 5, row("c", UNCHANGED)));
+
+            assertThat(view.run().rows()).containsExactly("b/2={'v':'after the gap'}", "c/1={'v':'of a'}");
+        }
+    }
+
+    @Test
+    void aMirrorMayCopyTheReplacingRecordLongAfterTheGap() {
+        ModelView view = withRowOfTenantA()
+                .write(0, key(1), event("u", 2, row("b", "of b")))
+                .write(0, key(2), event("c", 3, row("a", "other")))
+                .write(0, key(1), event("u", 4, row("b", UNCHANGED)))
+                .compact(0, 4);
+        view.isImported = true;
+        Map.Entry<Long, SimpleRecord> late = view.source.getFirst().pollLastEntry();
+
+        view.run().source.getFirst().put(late.getKey(), late.getValue());
+
+        assertThat(view.run().rows()).containsExactly("a/2={'v':'other'}");
+    }
+
+    private static ModelView withRowOfTenantA() {
+        return new ModelView(1)
+                .write(0, key(1), event("c", 1, row("a", "of a")))
+                .run();
+    }
+
+    @Test
     void aRepeatedUpdateDoesNotShowALaterTenantsValue() {
         ModelView view = new ModelView(1)
                 .write(0, key(1), event("c", 1, row("a", "of a")))
@@ -481,38 +535,63 @@ class DeriverTest {
     @Test
     void aViewEqualsItsTable() {
         TestOptions.seeds(60).forEach(seed -> {
-            Random random = new Random(seed);
-            ModelView view = new ModelView(1 + random.nextInt(3));
-            view.batchBytes = 1 << random.nextInt(6, 13);
-            view.readRecords = 1 + random.nextInt(8);
             Map<Integer, Map.Entry<Integer, String>> table = new TreeMap<>();
-            for (int lsn = 1; lsn <= 120; lsn++) {
-                change(view, table, lsn, random);
-                switch (random.nextInt(20)) {
-                    case 0 -> view.failOver();
-                    case 1 -> view.step(true);
-                    case 2 -> view.unavailable.add(random.nextInt(3));
-                    case 3 -> view.unavailable.clear();
-                    case 4, 5, 6, 7, 8, 9 -> view.step(false);
-                    default -> {}
-                }
-                if (lsn == 60 && random.nextBoolean()) {
-                    view.source.add(new TreeMap<>());
-                }
-            }
-            view.unavailable.clear();
+            ModelView view = runWithFaults(seed, table, false);
 
-            assertThat(view.run().rows())
-                    .as("seed %d", seed)
-                    .containsExactlyInAnyOrderElementsOf(table.entrySet().stream()
-                            .map(it -> it.getValue().getKey() + "/" + it.getKey() + "={'v':'"
-                                    + it.getValue().getValue() + "'}")
-                            .toList());
+            assertThat(view.rows()).as("seed %d", seed).containsExactlyInAnyOrderElementsOf(rowsOf(table));
             assertThat(view.status())
                     .as("seed %d", seed)
                     .extracting(ViewStatus::state, ViewStatus::rows, ViewStatus::unreadableRows)
                     .containsExactly(State.CURRENT, (long) table.size(), 0L);
         });
+    }
+
+    @Test
+    void aViewThatCompactionOvertakesHasNoWrongRowAndCountsTheMissingOnes() {
+        TestOptions.seeds(100).forEach(seed -> {
+            Map<Integer, Map.Entry<Integer, String>> table = new TreeMap<>();
+            ModelView view = runWithFaults(seed, table, true);
+
+            assertThat(view.rows()).as("seed %d", seed).isSubsetOf(rowsOf(table));
+            assertThat(view.status().rows() + view.status().unreadableRows())
+                    .as("seed %d", seed)
+                    .isEqualTo(table.size());
+        });
+    }
+
+    private static ModelView runWithFaults(
+            long seed, Map<Integer, Map.Entry<Integer, String>> table, boolean compacts) {
+        Random random = new Random(seed);
+        ModelView view = new ModelView(1 + random.nextInt(3));
+        view.batchBytes = 1 << random.nextInt(6, 13);
+        view.readRecords = 1 + random.nextInt(8);
+        for (int lsn = 1; lsn <= 120; lsn++) {
+            change(view, table, lsn, random);
+            switch (random.nextInt(20)) {
+                case 0 -> view.failOver();
+                case 1 -> view.step(true);
+                case 2 -> view.unavailable.add(random.nextInt(3));
+                case 3 -> view.unavailable.clear();
+                case 4, 5, 6, 7, 8, 9 -> view.step(false);
+                default -> {}
+            }
+            if (compacts && random.nextInt(5) == 0) {
+                int partition = random.nextInt(view.source.size());
+                view.compact(partition, view.end(partition) - random.nextInt(4));
+            }
+            if (lsn == 60 && random.nextBoolean()) {
+                view.source.add(new TreeMap<>());
+            }
+        }
+        view.unavailable.clear();
+        return view.run();
+    }
+
+    private static List<String> rowsOf(Map<Integer, Map.Entry<Integer, String>> table) {
+        return table.entrySet().stream()
+                .map(it -> it.getValue().getKey() + "/" + it.getKey() + "={'v':'"
+                        + it.getValue().getValue() + "'}")
+                .toList();
     }
 
     private static void change(

@@ -45,6 +45,7 @@ final class ModelView {
     Uuid viewId = new Uuid(1, 1);
     Uuid sourceId = new Uuid(2, 2);
     OptionalLong tombstonesMs = OptionalLong.empty();
+    boolean isImported;
     int batchBytes = 100_000;
     int readRecords = 100;
     long largestStoreBatch;
@@ -84,12 +85,24 @@ final class ModelView {
         return this;
     }
 
+    /** Removes the records of a partition that a later one before this offset replaces. Tombstones do not expire. */
+    ModelView compact(int partition, long untilOffset) {
+        tombstonesMs = OptionalLong.of(Long.MAX_VALUE);
+        Set<ByteBuffer> keys = new HashSet<>();
+        source.get(partition)
+                .headMap(untilOffset, false)
+                .descendingMap()
+                .values()
+                .removeIf(it -> it.key() != null && !keys.add(it.key().duplicate()));
+        return this;
+    }
+
     /** Tests write JSON with single quotes. */
     static byte[] bytes(String json) {
         return json == null ? null : json.replace('\'', '"').getBytes(UTF_8);
     }
 
-    private long end(int partition) {
+    long end(int partition) {
         return source.get(partition).isEmpty() ? 0 : source.get(partition).lastKey() + 1;
     }
 
@@ -127,7 +140,7 @@ final class ModelView {
             machine = new Deriver(
                     "view", viewId, definition(), ViewStore.checkpoint(store.snapshot(), viewId), batchBytes);
         }
-        machine.configure(definition(), new Deriver.Source(sourceId, source.size(), tombstonesMs, false));
+        machine.configure(definition(), new Deriver.Source(sourceId, source.size(), tombstonesMs, isImported));
         machine.reads(1 << 20, nowMs).forEach(read -> machine.onRead(read, answer(read), nowMs, nowMs));
         machine.settle(nowMs, nowMs);
         List<ViewRecord> batch = machine.derive(store.snapshot(), nowMs);
