@@ -320,8 +320,11 @@ final class StoreFollower {
                 && emptyAtMs
                         <= SteadyClock.nowMs()
                                 - deps.configs().apply(topic).compaction().deleteRetentionMs()) {
-            throw outdated(
-                    "it may have missed an expired tombstone. If this repeats, raise the topic's delete.retention.ms");
+            // After a restart the store does not know how long it was behind, so a longer retention would not help.
+            throw outdated("it may have missed an expired tombstone"
+                    + (emptyAtMs == Long.MIN_VALUE
+                            ? ", because compaction has passed its position"
+                            : ". If this repeats, raise the topic's delete.retention.ms"));
         }
         // The record that replaced a missing one lies before the committed end, which only the leader knows for
         // certain.
