@@ -16,6 +16,9 @@ final class JvmSummary {
 
     private static final Logger LOG = LoggerFactory.getLogger(JvmSummary.class);
 
+    /** What the Serial collector leaves of {@code -Xmx96m}. The node itself must fit into the quarter outside the memory plan. */
+    private static final long MIN_HEAP_MIB = 92;
+
     private JvmSummary() {}
 
     static void log() {
@@ -29,6 +32,7 @@ final class JvmSummary {
                 hasEpoll ? "epoll" : "NIO");
         excess(Runtime.getRuntime().maxMemory() >> 20, PlatformDependent.maxDirectMemory() >> 20, memoryMib())
                 .ifPresent(LOG::warn);
+        smallHeap(Runtime.getRuntime().maxMemory() >> 20).ifPresent(LOG::warn);
         if (!hasEpoll && "Linux".equals(System.getProperty("os.name"))) {
             LOG.warn(
                     "epoll is not available on {}, so the node notices broken connections later: {}",
@@ -51,6 +55,15 @@ final class JvmSummary {
                         "the heap of " + heapMib + " MiB and the buffers of " + buffersMib
                                 + " MiB exceed the memory of " + memoryMib
                                 + " MiB, so the system can kill the node under load. Lower TAILRACE_HEAP or TAILRACE_DIRECT_MEMORY, or add memory");
+    }
+
+    /** Returns a warning if the memory plan cannot protect a heap of this size. */
+    static Optional<String> smallHeap(long heapMib) {
+        return heapMib >= MIN_HEAP_MIB
+                ? Optional.empty()
+                : Optional.of(
+                        "the heap of " + heapMib
+                                + " MiB is too small for a node, which can run out of memory under load. Set TAILRACE_HEAP to at least 256m, or add memory");
     }
 
     /** Prefers the launcher's figure, because the JVM misses the limits of hidden control groups. */

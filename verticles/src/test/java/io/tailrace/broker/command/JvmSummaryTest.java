@@ -13,4 +13,10 @@ final class JvmSummaryTest {
         assertThat(JvmSummary.excess(1_536, 256, 2_048)).isEmpty();
         assertThat(JvmSummary.excess(1_536, 768, 0)).isEmpty();
     }
+
+    @Test
+    void warnsOfAHeapThatTheNodeItselfMayFill() {
+        assertThat(JvmSummary.smallHeap(46).orElseThrow()).contains("heap of 46 MiB", "TAILRACE_HEAP");
+        assertThat(JvmSummary.smallHeap(92)).isEmpty();
+    }
 }
