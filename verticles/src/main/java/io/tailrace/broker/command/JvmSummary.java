@@ -16,8 +16,8 @@ final class JvmSummary {
 
     private static final Logger LOG = LoggerFactory.getLogger(JvmSummary.class);
 
-    /** What the Serial collector leaves of {@code -Xmx96m}. The node itself must fit into the quarter outside the memory plan. */
-    private static final long MIN_HEAP_MIB = 92;
+    /** What each collector leaves of {@code -Xmx256m}. Below that, neither the node itself nor its largest records shrink with the heap. */
+    private static final long MIN_HEAP_MIB = 224;
 
     private JvmSummary() {}
 

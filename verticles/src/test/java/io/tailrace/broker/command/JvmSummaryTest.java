@@ -16,7 +16,7 @@ final class JvmSummaryTest {
 
     @Test
     void warnsOfAHeapThatTheNodeItselfMayFill() {
-        assertThat(JvmSummary.smallHeap(46).orElseThrow()).contains("heap of 46 MiB", "TAILRACE_HEAP");
-        assertThat(JvmSummary.smallHeap(92)).isEmpty();
+        assertThat(JvmSummary.smallHeap(92).orElseThrow()).contains("heap of 92 MiB", "TAILRACE_HEAP");
+        assertThat(JvmSummary.smallHeap(247)).isEmpty();
     }
 }
