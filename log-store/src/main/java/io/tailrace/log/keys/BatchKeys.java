@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.keys;
 
+import io.tailrace.protocol.record.BoundedRecords;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.record.RecordView;
-import io.tailrace.protocol.record.SnappyBlocks;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.InvalidRecordException;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
 
 /** Reads the keys of record batches, and decompresses the batches if necessary. Not thread-safe. */
 final class BatchKeys implements AutoCloseable {
@@ -26,7 +23,7 @@ final class BatchKeys implements AutoCloseable {
     private final BufferSupplier buffers = BufferSupplier.create();
     private final int maxRecordBytes;
 
-    /** @param maxRecordBytes the largest record that is decompressed; the rest of its batch is skipped */
+    /** @param maxRecordBytes the largest record that is held in memory; of a larger one, only the key is read */
     BatchKeys(int maxRecordBytes) {
         this.maxRecordBytes = maxRecordBytes;
     }
@@ -39,7 +36,7 @@ final class BatchKeys implements AutoCloseable {
         try {
             return batch.isCompressed() ? forEachCompressed(batch, visitor) : forEachUncompressed(batch, visitor);
         } catch (InvalidRecordException unreadable) {
-            // Readers with the same size limit cannot get past this record either, and they report it.
+            // Readers cannot get past this record either, and they report it.
             return true;
         }
     }
@@ -55,10 +52,7 @@ final class BatchKeys implements AutoCloseable {
     }
 
     private boolean forEachCompressed(RecordBatchView view, Visitor visitor) {
-        SnappyBlocks.check(view);
-        RecordBatch batch =
-                MemoryRecords.readableRecords(view.slice()).batchIterator().next();
-        try (CloseableIterator<Record> records = batch.streamingIterator(buffers, maxRecordBytes)) {
+        try (BoundedRecords records = new BoundedRecords(view, buffers, maxRecordBytes)) {
             while (records.hasNext()) {
                 Record record = records.next();
                 ByteBuffer key = record.key();

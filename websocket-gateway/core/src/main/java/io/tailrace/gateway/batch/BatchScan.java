@@ -4,9 +4,9 @@ package io.tailrace.gateway.batch;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.log.append.ItemLimit;
+import io.tailrace.protocol.record.BoundedRecords;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.record.RecordView;
-import io.tailrace.protocol.record.SnappyBlocks;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.NavigableSet;
@@ -17,7 +17,6 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +33,7 @@ public final class BatchScan {
     private static final Logger LOG = LoggerFactory.getLogger(BatchScan.class);
 
     /**
-     * The maximum size of a decompressed record; a larger one is skipped with the rest of its batch. It is a small
+     * The maximum size of a decompressed record; see {@link Visitor#visitTooLarge}. It is a small
      * fraction of the heap, because several records are in memory at a time, each in several encodings.
      */
     public static final int MAX_RECORD_BYTES = ItemLimit.GATEWAY_RECORD.bytes();
@@ -76,7 +75,7 @@ public final class BatchScan {
         keys = needed;
     }
 
-    /** Returns true if a record was too large for this node's heap. */
+    /** Returns true if a needed record was too large for this node's heap, or a batch was malformed. */
     boolean hasOmitted() {
         return hasOmitted;
     }
@@ -84,6 +83,16 @@ public final class BatchScan {
     /** Returns the position from which a read begins with the record that is being visited. */
     public Position positionOf(Record record) {
         return new Position(record.offset(), record.offset() == offset ? epoch : batchEpoch);
+    }
+
+    /** Returns the failure of a read that needs the value of this record. */
+    public static IllegalStateException tooLarge(Record standIn) {
+        return new IllegalStateException(describeTooLarge(standIn));
+    }
+
+    private static String describeTooLarge(Record standIn) {
+        return "the record at offset " + standIn.offset()
+                + " is too large for HTTP clients with this heap (TAILRACE_HEAP)";
     }
 
     /** Receives records in offset order. */
@@ -94,6 +103,15 @@ public final class BatchScan {
          * record.
          */
         boolean visit(Record record);
+
+        /**
+         * Like {@link #visit}, for the {@linkplain BoundedRecords#isTooLarge stand-in} of a record above {@link #MAX_RECORD_BYTES}. By
+         * default, the record is skipped. A visitor that would then keep an older value of the key must throw {@link #tooLarge}.
+         */
+        default boolean visitTooLarge(Record standIn) {
+            LOG.warn("{}, and is skipped", describeTooLarge(standIn));
+            return true;
+        }
 
         /**
          * Returns the lowest offset, at or after the given one, whose record the visitor needs. The scan skips the
@@ -155,14 +173,14 @@ public final class BatchScan {
         }
         batchEpoch = batch.partitionLeaderEpoch();
         try {
-            return batch.isCompressed() ? runCompressed(batch, view, visitor) : runUncompressed(view, visitor);
-        } catch (InvalidRecordException tooLarge) {
+            return batch.isCompressed() ? runCompressed(view, visitor) : runUncompressed(view, visitor);
+        } catch (InvalidRecordException malformed) {
             hasOmitted = true;
             LOG.warn(
-                    "HTTP clients do not get the records from offset {} to {}: {}. A larger heap (TAILRACE_HEAP) unpacks larger records",
+                    "HTTP clients do not get the records from offset {} to {}: {}",
                     offset,
                     batch.lastOffset(),
-                    tooLarge.getMessage());
+                    malformed.getMessage());
             return true;
         }
     }
@@ -181,15 +199,18 @@ public final class BatchScan {
         return true;
     }
 
-    private boolean runCompressed(RecordBatch batch, RecordBatchView view, Visitor visitor) {
-        SnappyBlocks.check(view);
-        long last = batch.lastOffset();
-        try (CloseableIterator<Record> records = batch.streamingIterator(buffers, MAX_RECORD_BYTES)) {
+    private boolean runCompressed(RecordBatchView view, Visitor visitor) {
+        long last = view.lastOffset();
+        try (BoundedRecords records = new BoundedRecords(view, buffers, MAX_RECORD_BYTES)) {
             while (wanted <= last && records.hasNext()) {
                 Record record = records.next();
                 if (record.offset() >= wanted) {
                     boolean isNeeded = keys == null || keys.test(record.key());
-                    if (isNeeded && !visitor.visit(frames.wrap(record))) {
+                    hasOmitted |= isNeeded && records.isTooLarge();
+                    if (isNeeded
+                            && !(records.isTooLarge()
+                                    ? visitor.visitTooLarge(record)
+                                    : visitor.visit(frames.wrap(record)))) {
                         return false;
                     }
                     pass(record.offset(), view, visitor);

@@ -49,6 +49,9 @@ final class LogWalk {
     private final long[] offsets;
     private final Predicate<Record> visitor;
 
+    /** Tells if the visitor needs the value of a record that is too large, so that the walk must fail. Otherwise it gets the stand-in. */
+    Predicate<Record> needsValue = standIn -> false;
+
     Position next;
     long logStart;
     LogEnd logEnd = LogEnd.ZERO;
@@ -183,6 +186,15 @@ final class LogWalk {
         @Override
         public long firstWanted(long offset) {
             return wanted(offset);
+        }
+
+        @Override
+        public boolean visitTooLarge(Record standIn) {
+            long offset = standIn.offset();
+            if (offset < until && wanted(offset) == offset && needsValue.test(standIn)) {
+                throw BatchScan.tooLarge(standIn);
+            }
+            return visit(standIn);
         }
 
         @Override

@@ -101,6 +101,8 @@ final class LookupWorkers {
             }
             return hasRoom;
         });
+        walk.needsValue = standIn ->
+                call.values().mode() != ValueFilter.Mode.OMIT_ALL && KeyHashes.selects(call.keys(), standIn.key());
         if (call.reader() != 0) {
             lane.waiting.put(call.reader(), walk);
         }

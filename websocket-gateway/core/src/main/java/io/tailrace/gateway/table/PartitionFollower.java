@@ -27,6 +27,7 @@ import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -351,12 +352,23 @@ final class PartitionFollower {
             scan.restrictTo(key -> host.table().ranges().covers(RowKeys.of(key), any -> true));
         }
         try {
-            scan.run(read.excerpt().aborted(), read.excerpt().batches(), record -> {
-                boolean hasRoom = host.heapBytes() < maxBytes;
-                if (hasRoom) {
-                    rows.append(record);
+            scan.run(read.excerpt().aborted(), read.excerpt().batches(), new BatchScan.Visitor() {
+                @Override
+                public boolean visit(Record record) {
+                    boolean hasRoom = host.heapBytes() < maxBytes;
+                    if (hasRoom) {
+                        rows.append(record);
+                    }
+                    return hasRoom;
                 }
-                return hasRoom;
+
+                @Override
+                public boolean visitTooLarge(Record standIn) {
+                    if (standIn.hasKey()) {
+                        throw BatchScan.tooLarge(standIn);
+                    }
+                    return true;
+                }
             });
         } finally {
             // The log start is left to the checks, because that of a follower can differ from the leader's.

@@ -75,6 +75,16 @@ final class BatchScanTest {
         assertThat(visited).containsExactly(2L);
     }
 
+    @Test
+    void skipsOnlyTheRecordThatIsTooLarge() {
+        SimpleRecord[] records = records("a", "a", "a");
+        records[1] = new SimpleRecord(0L, "a".getBytes(UTF_8), new byte[BatchScan.MAX_RECORD_BYTES]);
+        MemoryRecords batch = MemoryRecords.withRecords(0L, Compression.lz4().build(), 1, records);
+
+        assertThat(visited(new Excerpt(START, List.of(), batch.buffer()), "{\"key\":\"a\"}"))
+                .containsExactly(0L, 2L);
+    }
+
     private static List<Long> visited(Excerpt excerpt, String filter) {
         KeyIndex<String> keys = new KeyIndex<>();
         KeyIndex.entries(ClientFrames.filter(filter)).forEach(entry -> keys.computeIfAbsent(entry, key -> filter));

@@ -23,6 +23,7 @@ import io.tailrace.cluster.store.ReplicaStores;
 import io.tailrace.cluster.store.StoreBatch;
 import io.tailrace.cluster.store.StorePosition;
 import io.tailrace.cluster.store.StoreSnapshot;
+import io.tailrace.gateway.batch.BatchScan;
 import io.tailrace.gateway.index.KeyIndexes;
 import io.tailrace.gateway.link.ReadLink;
 import io.tailrace.gateway.link.ReadMessages;
@@ -49,6 +50,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.internal.VertxInternal;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -98,6 +100,7 @@ public final class OnePartition implements MetadataView {
     private final Path dir;
     private final long lookupBytes;
     private final NavigableMap<Long, SimpleRecord> records = new TreeMap<>();
+    private final Map<Long, MemoryRecords> compressed = new HashMap<>();
     private final Map<Integer, Node> nodes = new ConcurrentHashMap<>();
     private final List<Consumer<ClusterImage>> listeners = new CopyOnWriteArrayList<>();
     private List<Integer> replicas = List.of(1);
@@ -119,11 +122,19 @@ public final class OnePartition implements MetadataView {
         records.put(end++, new SimpleRecord(0, key.getBytes(UTF_8), value.getBytes(UTF_8)));
     }
 
+    /** Appends a compressed record that is too large for the gateway. */
+    public synchronized void appendTooLarge(String key) {
+        SimpleRecord large = new SimpleRecord(0, key.getBytes(UTF_8), new byte[BatchScan.MAX_RECORD_BYTES]);
+        compressed.put(end, MemoryRecords.withRecords(end, Compression.lz4().build(), logEpoch, large));
+        append(key, "");
+    }
+
     /** Truncates the log, and appends a record. */
     public synchronized void replaceWith(String key) {
         logEpoch = ++leaderEpoch;
         end = 0;
         records.clear();
+        compressed.clear();
         append(key, "1");
     }
 
@@ -156,9 +167,11 @@ public final class OnePartition implements MetadataView {
         ByteBufferOutputStream bytes = new ByteBufferOutputStream(0);
         records.tailMap(offset).entrySet().stream()
                 .limit(Math.min(20, part.maxBytes()))
-                .forEach(it ->
-                        bytes.write(MemoryRecords.withRecords(it.getKey(), Compression.NONE, logEpoch, it.getValue())
-                                .buffer()));
+                .forEach(it -> bytes.write(
+                        compressed.containsKey(it.getKey())
+                                ? compressed.get(it.getKey()).buffer()
+                                : MemoryRecords.withRecords(it.getKey(), Compression.NONE, logEpoch, it.getValue())
+                                        .buffer()));
         int size = bytes.position();
         LogRead.Records found = size == 0
                 ? LogRead.Records.empty(offset)

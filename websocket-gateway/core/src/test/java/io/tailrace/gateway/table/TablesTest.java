@@ -81,6 +81,28 @@ final class TablesTest {
     }
 
     @Test
+    void aRecordThatIsTooLargeMakesAnOpenTablePartial() throws Exception {
+        log.append("a", "old");
+        Client client = new Client("{}");
+        client.until("live");
+
+        log.appendTooLarge("a");
+
+        assertThat(client.next()).contains("partial");
+    }
+
+    @Test
+    void aRecordThatIsTooLargeIsNotReplacedByAnOlderOneAndSparesOtherKeys() throws Exception {
+        log.append("a", "old");
+        log.appendTooLarge("a");
+        log.appendTooLarge("b");
+        log.append("b", "small");
+
+        assertThat(new Client("{'key':'b'}").next()).contains("small", "live");
+        assertThat(new Client("{'key':'a'}").next()).contains("partial").doesNotContain("old");
+    }
+
+    @Test
     void aTruncatedLogReplacesTheRows() throws Exception {
         log.append("lost", "1");
         Client client = new Client("{}");
