@@ -42,7 +42,7 @@ jobs:
           git config user.name "$GITHUB_ACTOR"
           git config user.email "$GITHUB_ACTOR_ID+$GITHUB_ACTOR@users.noreply.github.com"
           bin/release "$VERSION" --no-image
-          git bundle create target/release/commits.bundle "$GITHUB_SHA..HEAD" "v$VERSION"
+          git bundle create target/release/commits.bundle "v$VERSION~1..HEAD" "v$VERSION"
           echo "commit=$(git rev-parse "v$VERSION^{commit}")" >> "$GITHUB_OUTPUT"
       - uses: actions/upload-artifact@v7
         with: { name: release, path: target/release }
