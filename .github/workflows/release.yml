@@ -94,6 +94,7 @@ jobs:
       contents: write
     steps:
       - uses: actions/checkout@v7
+        with: { fetch-depth: 0 }
       - uses: actions/download-artifact@v8
         with: { name: release, path: target/release }
       - run: |
