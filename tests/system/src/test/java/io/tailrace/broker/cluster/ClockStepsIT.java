@@ -182,6 +182,8 @@ final class ClockStepsIT {
             assertThat(lines.subList(linesBefore.get(node - 1), lines.size()))
                     .noneMatch(line -> line.contains("left the in-sync replicas"))
                     .noneMatch(line -> line.contains(MEMBER_LIST) || line.contains("Suspecting"))
+                    // Hazelcast usually recovers from a step, so it must not see one at all.
+                    .noneMatch(line -> line.contains("System clock apparently jumped"))
                     .noneMatch(line -> line.contains(" ERROR "));
         }
     }

@@ -60,7 +60,7 @@ final class WallClockTest {
             "signs a request with its date",
             "Minio.java",
             "converts between the clocks",
-            "SteadyClock.java",
+            "MemberClock.java SteadyClock.java",
             "aligns periodic tasks across nodes; a step shortens one period at most",
             "Metronome.java",
             "renews a token early after the machine has slept, which the steady clock does not count",

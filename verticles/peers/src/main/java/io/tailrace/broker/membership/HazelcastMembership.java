@@ -46,6 +46,7 @@ public final class HazelcastMembership {
     private HazelcastMembership() {}
 
     public static Config configure(MembershipConfig membership) {
+        MemberClock.install();
         Config config = new Config();
         config.setClusterName(membership.clusterName());
         config.setInstanceName("tailrace-" + membership.nodeId() + "-" + membership.port());
