@@ -5,6 +5,7 @@ import static io.tailrace.broker.StockClients.createTopics;
 import static io.tailrace.broker.StockClients.listOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.NodeJvm;
 import io.tailrace.broker.NodeProcess;
 import io.tailrace.broker.RunsAlone;
 import io.tailrace.support.Eventually;
@@ -188,7 +189,6 @@ final class DrainIT {
     }
 
     private NodeProcess startNode() throws Exception {
-        return NodeProcess.start(
-                dir.resolve("node"), List.of("-Xmx160m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+        return NodeProcess.start(dir.resolve("node"), NodeJvm.withHeap("160m"));
     }
 }
