@@ -23,7 +23,7 @@ final class BatchKeys implements AutoCloseable {
     private final BufferSupplier buffers = BufferSupplier.create();
     private final int maxRecordBytes;
 
-    /** @param maxRecordBytes the largest record that is held in memory; of a larger one, only the key is read */
+    /** @param maxRecordBytes the maximum decompressed size of a record; the value of a larger record is skipped */
     BatchKeys(int maxRecordBytes) {
         this.maxRecordBytes = maxRecordBytes;
     }

@@ -29,7 +29,7 @@ public final class BoundedRecords implements AutoCloseable {
     private int remaining;
     private boolean isTooLarge;
 
-    /** The bytes of a large record that are skipped only if the caller wants a further record. */
+    /** The rest of an oversized record. {@link #next} skips it lazily, so a caller that stops here does not decompress it. */
     private long unreadBytes;
 
     public BoundedRecords(RecordBatchView view, BufferSupplier buffers, int maxRecordBytes) {
@@ -70,8 +70,8 @@ public final class BoundedRecords implements AutoCloseable {
     }
 
     /**
-     * Returns true if the last record is a stand-in. That has the offset, the timestamp and the key of the stored record, an empty
-     * value, and no headers. It lacks a key that exceeds the limit by itself.
+     * Returns true if {@link #next} has returned a stand-in for an oversized record. A stand-in has the original offset, timestamp and
+     * key, an empty value, and no headers. Its key is null if the key alone exceeds the limit.
      */
     public boolean isTooLarge() {
         return isTooLarge;

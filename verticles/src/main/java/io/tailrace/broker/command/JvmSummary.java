@@ -16,7 +16,10 @@ final class JvmSummary {
 
     private static final Logger LOG = LoggerFactory.getLogger(JvmSummary.class);
 
-    /** What each collector leaves of {@code -Xmx256m}. Below that, neither the node itself nor its largest records shrink with the heap. */
+    /**
+     * The minimum heap is {@code -Xmx256m}, because the node's fixed overhead and its record size limits do not scale below that. The
+     * threshold is lower because {@link Runtime#maxMemory} excludes a survivor space with some collectors.
+     */
     private static final long MIN_HEAP_MIB = 224;
 
     private JvmSummary() {}
@@ -57,7 +60,7 @@ final class JvmSummary {
                                 + " MiB, so the system can kill the node under load. Lower TAILRACE_HEAP or TAILRACE_DIRECT_MEMORY, or add memory");
     }
 
-    /** Returns a warning if the memory plan cannot protect a heap of this size. */
+    /** Returns a warning if the heap is below the minimum. */
     static Optional<String> smallHeap(long heapMib) {
         return heapMib >= MIN_HEAP_MIB
                 ? Optional.empty()

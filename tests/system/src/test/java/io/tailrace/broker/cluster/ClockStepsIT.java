@@ -182,7 +182,7 @@ final class ClockStepsIT {
             assertThat(lines.subList(linesBefore.get(node - 1), lines.size()))
                     .noneMatch(line -> line.contains("left the in-sync replicas"))
                     .noneMatch(line -> line.contains(MEMBER_LIST) || line.contains("Suspecting"))
-                    // Hazelcast usually recovers from a step, so it must not see one at all.
+                    // A step only rarely causes a suspicion, but Hazelcast logs each one that it detects.
                     .noneMatch(line -> line.contains("System clock apparently jumped"))
                     .noneMatch(line -> line.contains(" ERROR "));
         }

@@ -5,8 +5,8 @@ import com.hazelcast.internal.util.Clock;
 import io.tailrace.protocol.time.SteadyClock;
 
 /**
- * Gives Hazelcast the steady clock. It measures the age of heartbeats by the system clock, and can miss a step of that clock. A member
- * then suspects all others. Hazelcast creates this class by its name.
+ * A monotonic clock for Hazelcast, which instantiates it by reflection. By default, Hazelcast times heartbeats with the system clock,
+ * so a clock step can make a member suspect all others.
  */
 public final class MemberClock extends Clock.ClockImpl {
 

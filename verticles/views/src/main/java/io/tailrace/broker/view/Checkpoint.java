@@ -24,7 +24,7 @@ record Checkpoint(Uuid viewId, Uuid sourceId, List<Place> places, boolean isBuil
     /**
      * The next offset to derive, with the epoch and the timestamp of what precedes it; each is -1 if unknown.
      *
-     * @param gap null unless rows may have missed a change
+     * @param gap the compacted range that may have left stale rows; null if there is none
      */
     record Place(long offset, int leaderEpoch, long timestampMs, @Nullable Gap gap) {
         static final Place START = new Place(0, -1, -1);

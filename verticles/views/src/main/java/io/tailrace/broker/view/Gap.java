@@ -4,24 +4,25 @@ package io.tailrace.broker.view;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that compaction removed from a partition of the source before the view read them. Each was replaced by a later record of
- * its key. Until the view has passed all of those, any row from before the gap may have missed a change.
+ * A range of a source partition that was compacted before the view read it. Each removed record has a newer record with the same
+ * key. Until the view has read all of those, any row that it derived before the gap may be stale.
  *
- * @param lastBeforeMs rows with a later timestamp follow the gap; {@link #UNKNOWN} until a record follows it
- * @param untilOffset the replacing records lie before this offset
- * @param untilMs if not 0, they may also be all records with an earlier timestamp
+ * @param lastBeforeMs the last timestamp before the gap; {@link #UNKNOWN} until the first record after the gap is read
+ * @param untilOffset the log end offset when the gap was found, which is an upper bound for the newer records
+ * @param untilMs an upper bound for their timestamps, if the log may not have them all yet; otherwise 0
  */
 record Gap(long lastBeforeMs, long untilOffset, long untilMs) {
 
     static final long UNKNOWN = Long.MAX_VALUE;
 
-    /** @param isImported true if a mirror may not have copied the replacing records yet */
+    /** @param isImported true if a mirror or a restore is still writing the source, so that the newer records may arrive later */
     static Gap foundIn(SourceRead.Bounds log, boolean isImported, long wallMs) {
         return new Gap(UNKNOWN, log.end().offset(), isImported || log.end().isUnknown() ? wallMs : 0);
     }
 
     /**
-     * Returns this gap as it is for the next record, or null if the view has passed all replacing records.
+     * Returns null if the record at this offset is past both bounds. Otherwise returns the gap, with {@code lastBeforeMs} set once
+     * it is known.
      *
      * @param previousMs the timestamp of the last derived record, or -1
      * @param next null if it has not been read yet
@@ -36,7 +37,7 @@ record Gap(long lastBeforeMs, long untilOffset, long untilMs) {
                 : new Gap(Math.max(previousMs, next.timestampMs() - 1), untilOffset, untilMs);
     }
 
-    /** Returns true if a row from this partition was derived after the gap. */
+    /** Returns true if the row's source record comes after the gap. The row must be from the gap's partition. */
     boolean precedes(Stamp row) {
         return row.timestampMs() > lastBeforeMs;
     }

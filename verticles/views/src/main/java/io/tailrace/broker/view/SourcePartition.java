@@ -53,9 +53,10 @@ final class SourcePartition {
     private String failure = "";
     private @Nullable Halt halt;
 
-    /** The gap of the last read that had one, and the offset at which that read ended. */
+    /** The most recent gap that a read has found. It is copied to {@link #place} when the view reaches the missing offsets. */
     private @Nullable Gap readGap;
 
+    /** The end offset of the read that found {@link #readGap}. */
     private long readGapEnd;
 
     SourcePartition(int index, Place place) {
@@ -182,7 +183,10 @@ final class SourcePartition {
         passHiddenRecords();
     }
 
-    /** Markers and aborted records before a gap may be taken for one, which only makes the view more careful. */
+    /**
+     * Skips the offsets that have no visible record, and updates the position's gap. Below {@link #readGapEnd}, transaction markers and
+     * aborted records also count as a gap. That can reject a valid row, but never accepts a stale one.
+     */
     private void passHiddenRecords() {
         Change next = head();
         long nextOffset = next == null ? readOffset : next.offset();

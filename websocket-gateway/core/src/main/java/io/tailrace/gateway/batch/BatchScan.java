@@ -33,7 +33,7 @@ public final class BatchScan {
     private static final Logger LOG = LoggerFactory.getLogger(BatchScan.class);
 
     /**
-     * The maximum size of a decompressed record; see {@link Visitor#visitTooLarge}. It is a small
+     * The maximum size of a decompressed record; a larger one goes to {@link Visitor#visitTooLarge}. It is a small
      * fraction of the heap, because several records are in memory at a time, each in several encodings.
      */
     public static final int MAX_RECORD_BYTES = ItemLimit.GATEWAY_RECORD.bytes();
@@ -85,7 +85,7 @@ public final class BatchScan {
         return new Position(record.offset(), record.offset() == offset ? epoch : batchEpoch);
     }
 
-    /** Returns the failure of a read that needs the value of this record. */
+    /** Returns the exception to throw if a visitor cannot skip an oversized record. */
     public static IllegalStateException tooLarge(Record standIn) {
         return new IllegalStateException(describeTooLarge(standIn));
     }

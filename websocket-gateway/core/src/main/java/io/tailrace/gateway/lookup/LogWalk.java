@@ -49,7 +49,7 @@ final class LogWalk {
     private final long[] offsets;
     private final Predicate<Record> visitor;
 
-    /** Tells if the visitor needs the value of a record that is too large, so that the walk must fail. Otherwise it gets the stand-in. */
+    /** Tests each oversized record. If it matches, the walk fails; otherwise the visitor gets the record without its value. */
     Predicate<Record> needsValue = standIn -> false;
 
     Position next;
