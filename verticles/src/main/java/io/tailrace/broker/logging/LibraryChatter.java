@@ -124,6 +124,10 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
             // A request has reached a part of the node that is stopping. Its sender has a timeout.
             case "io.vertx.core.eventbus.impl.MessageConsumerImpl" ->
                 message.startsWith("Discarding message since the consumer is not registered");
+            // A response to the node's previous process has arrived before its channel exists. Vert.x reports a
+            // request with an unknown codec to the sender, and does not log it.
+            case "io.vertx.core.eventbus.impl.clustered.ClusteredMessage" ->
+                message.startsWith("No message codec registered with name tailrace.");
             default -> hasCause(event, it -> isLateTask(it) || isFailedBusWrite(it));
         };
     }

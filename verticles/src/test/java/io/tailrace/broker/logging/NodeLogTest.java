@@ -168,6 +168,17 @@ final class NodeLogTest {
         assertThat(lines()).hasSize(3).allMatch(line -> line.contains("write failed"));
     }
 
+    @Test
+    void aResponseToTheNodesPreviousProcessCausesNoError() {
+        open("json");
+        Logger bus = context.getLogger("io.vertx.core.eventbus.impl.clustered.ClusteredMessage");
+        bus.error("No message codec registered with name tailrace.reads");
+        bus.error("No message codec registered with name tailrace.controller");
+        bus.error("Invalid wire protocol version 3 should be <= 2");
+
+        assertThat(lines()).singleElement().asString().contains("ERROR", "Invalid wire protocol");
+    }
+
     private void logChatter() {
         ExecutorService stopped = Executors.newFixedThreadPool(1);
         stopped.close();
