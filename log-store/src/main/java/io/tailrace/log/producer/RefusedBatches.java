@@ -27,6 +27,9 @@ public final class RefusedBatches<K> {
 
     static final int MAX_ENTRIES = 10_000;
 
+    /** The time within which a producer retries. Clients back off for up to a second by default. */
+    static final long RETRY_MS = 5_000;
+
     private record Key<K>(K partition, long producerId, short epoch) {}
 
     private record Refused(int sequence, Errors error, long atMs) {}
@@ -77,6 +80,17 @@ public final class RefusedBatches<K> {
         dropOld(nowMs, MAX_ENTRIES);
         Refused refused = first.get(new Key<>(partition, producerId, epoch));
         return refused != null && refused.sequence < sequence ? refused.error : Errors.NONE;
+    }
+
+    /** Returns true if the batch with this sequence is the producer's earliest rejected one. */
+    public boolean contains(K partition, long producerId, short epoch, int sequence) {
+        Refused refused = first.get(new Key<>(partition, producerId, epoch));
+        return refused != null && refused.sequence == sequence;
+    }
+
+    /** Returns true if rejections are so frequent that one may be evicted before its batch is retried. */
+    public boolean isOverrun(long nowMs) {
+        return first.size() >= MAX_ENTRIES && first.values().iterator().next().atMs > nowMs - RETRY_MS;
     }
 
     public boolean isEmpty() {

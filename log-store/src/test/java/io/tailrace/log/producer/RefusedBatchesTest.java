@@ -55,6 +55,29 @@ class RefusedBatchesTest {
         assertThat(precede("t-0", RefusedBatches.MAX_ENTRIES, 0, 1, 1)).isTrue();
     }
 
+    @Test
+    void containsOnlyTheEarliestRejectedBatch() {
+        refused.add("t-0", 7, (short) 0, 20, Errors.NOT_ENOUGH_REPLICAS, 0);
+        assertThat(refused.contains("t-0", 7, (short) 0, 20)).isTrue();
+        assertThat(refused.contains("t-0", 7, (short) 0, 10)).isFalse();
+
+        refused.add("t-0", 7, (short) 0, 10, Errors.NOT_ENOUGH_REPLICAS, 0);
+
+        assertThat(refused.contains("t-0", 7, (short) 0, 10)).isTrue();
+        assertThat(refused.contains("t-0", 7, (short) 0, 20)).isFalse();
+    }
+
+    @Test
+    void isOverrunOnlyWhileItIsFullOfRecentRejections() {
+        for (int id = 0; id < RefusedBatches.MAX_ENTRIES; id++) {
+            assertThat(refused.isOverrun(0)).isFalse();
+            refused.add("t-0", id, (short) 0, 0, Errors.NOT_ENOUGH_REPLICAS, 0);
+        }
+
+        assertThat(refused.isOverrun(RefusedBatches.RETRY_MS - 1)).isTrue();
+        assertThat(refused.isOverrun(RefusedBatches.RETRY_MS)).isFalse();
+    }
+
     private boolean precede(String partition, long producerId, int epoch, int sequence, long nowMs) {
         return refused.earlierError(partition, producerId, (short) epoch, sequence, nowMs)
                 == Errors.NOT_ENOUGH_REPLICAS;

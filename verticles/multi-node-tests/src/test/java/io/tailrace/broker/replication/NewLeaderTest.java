@@ -118,6 +118,31 @@ class NewLeaderTest {
         assertThat(errorOf(node.send(key, 7, 5))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
+    @Test
+    void batchesThatOvertakeTheFirstOneOfTheirProducerAreRetriedAfterIt() {
+        PartitionKey key = ledWithOneRecord();
+
+        assertThat(errorOf(node.send(key, 7, 1))).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(errorOf(node.send(key, 7, 2))).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+
+        for (int sequence = 0; sequence < 3; sequence++) {
+            assertThat(errorOf(node.send(key, 7, sequence))).isEqualTo(Errors.NONE);
+        }
+    }
+
+    /** The producer has expired, or has written to an earlier topic of this name. */
+    @Test
+    void anUnknownProducerContinuesWithTheRetryOfItsOldestBatch() {
+        PartitionKey key = ledWithOneRecord();
+
+        assertThat(errorOf(node.send(key, 7, 41))).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(errorOf(node.send(key, 7, 40))).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(errorOf(node.send(key, 7, 41))).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+
+        assertThat(errorOf(node.send(key, 7, 40))).isEqualTo(Errors.NONE);
+        assertThat(errorOf(node.send(key, 7, 41))).isEqualTo(Errors.NONE);
+    }
+
     /** A redirect carries the high watermark, which the successor may have passed. */
     @Test
     void aReplacedLeaderWithARenewedLeaseNamesNoPreferredReplica() {

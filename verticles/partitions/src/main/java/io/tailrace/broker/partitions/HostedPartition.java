@@ -39,7 +39,6 @@ final class HostedPartition implements Coverage.Placement {
     private final ProducedBatches produced = new ProducedBatches();
 
     private final RecentWrites.Tail tail = new RecentWrites.Tail();
-    private final long firstNewProducerId;
 
     /** The topic's metadata in the last image that this shard has applied. */
     private TopicImage topic;
@@ -103,17 +102,9 @@ final class HostedPartition implements Coverage.Placement {
     /**
      * @param replicaLagMaxMs {@code replica.lag.time.max.ms}
      * @param recopying true if the log replaces a corrupt one
-     * @param firstNewProducerId the lowest producer id that was not allocated when the partition was opened
      */
     HostedPartition(
-            PartitionKey key,
-            PartitionLog log,
-            TopicImage topic,
-            int nodeId,
-            long replicaLagMaxMs,
-            boolean recopying,
-            long firstNewProducerId) {
-        this.firstNewProducerId = firstNewProducerId;
+            PartitionKey key, PartitionLog log, TopicImage topic, int nodeId, long replicaLagMaxMs, boolean recopying) {
         this.key = key;
         this.log = log;
         this.topic = topic;
@@ -224,14 +215,6 @@ final class HostedPartition implements Coverage.Placement {
             corruption = corruption.onInSync();
         }
         return corruption.isRecopying();
-    }
-
-    /**
-     * Returns the cluster's next unallocated producer id at the time when this node opened the partition. Producers
-     * with this id or a higher one started after that time.
-     */
-    long firstNewProducerId() {
-        return firstNewProducerId;
     }
 
     PartitionKey key() {

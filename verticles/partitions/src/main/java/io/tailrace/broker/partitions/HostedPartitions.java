@@ -217,6 +217,11 @@ final class HostedPartitions {
                 image.brokers().size());
     }
 
+    /** Returns true if the cluster has other nodes, running or not. */
+    boolean hasOtherNodes() {
+        return roles.image().brokers().size() > 1;
+    }
+
     /** Returns the configuration of a scheduling topic's target, or its own while the target is missing. */
     LogConfig targetConfig(TopicImage topic) {
         return configs.of(roles.image(), ScheduleTopics.destination(topic, roles.image()));
@@ -589,9 +594,7 @@ final class HostedPartitions {
             LOG.info("{}: the log could be opened after earlier failures", partition.topicPartition());
         }
         PartitionKey key = key(partition);
-        long firstNewProducerId = metadata.image().nextProducerId();
-        HostedPartition hosted =
-                new HostedPartition(key, log, it.topic(), nodeId, replicaLagMaxMs, it.recopies(), firstNewProducerId);
+        HostedPartition hosted = new HostedPartition(key, log, it.topic(), nodeId, replicaLagMaxMs, it.recopies());
         if (isNew) {
             hosted.markNewLog();
         }

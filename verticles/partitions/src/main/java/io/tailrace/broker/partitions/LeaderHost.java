@@ -269,7 +269,9 @@ final class LeaderHost {
     /** Runs the checks that need the loaded log. Returns null if the batch may be appended. */
     private Append.@Nullable Result check(Ticket ticket, Append.Part part, AppendOrigin origin, long nowMs) {
         HostedPartition partition = ticket.partition;
-        Append.Result overtaking = origin == AppendOrigin.CLIENT ? order.check(partition, part, nowMs) : null;
+        Append.Result overtaking = origin == AppendOrigin.CLIENT
+                ? order.check(partition, part, ticket.append.partitions.hasOtherNodes(), nowMs)
+                : null;
         ScheduledWrites schedules = partition.scheduledWrites();
         return overtaking != null || schedules == null
                 ? overtaking

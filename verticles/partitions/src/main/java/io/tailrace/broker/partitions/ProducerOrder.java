@@ -3,7 +3,6 @@ package io.tailrace.broker.partitions;
 
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.RefusedBatches;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.util.List;
@@ -12,20 +11,22 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the batches of an idempotent producer that were in flight behind a rejected one.
+ * Keeps the batches that an idempotent producer has in flight in their order.
  *
- * <p><b>They get the same retriable error as the rejected batch.</b> A connection has several requests in flight, so
+ * <p><b>A batch behind a rejected one gets the same retriable error.</b> A connection has several requests in flight, so
  * the cause of the first error may be gone when the next batch arrives. That batch would get
  * OUT_OF_ORDER_SEQUENCE_NUMBER, after which librdkafka bumps its epoch for all partitions and resends batches that are
  * already stored, as duplicates.
  *
- * <p><b>They must not be appended before the rejected batch.</b> A log accepts any sequence from an unknown producer.
- * That is correct if the topic was recreated, or the producer's state has expired. It is wrong in two cases:
+ * <p><b>No batch is appended before its producer's first one.</b> A log accepts any sequence from an unknown producer.
+ * That is correct if the topic was recreated, or the producer's state has expired. It is wrong if an earlier batch is
+ * still pending: that batch would never fit, and the producer would store the later ones again in a new epoch.
  *
  * <ul>
- *   <li>This node has just rejected an earlier batch ({@link RefusedBatches}), which the producer will send again.
- *   <li>The leader has changed, and the producer got its id after this node opened the partition. Another leader may
- *       have rejected its first batch, which must have sequence 0.
+ *   <li>If this node has rejected the earlier batch, {@link RefusedBatches} knows it.
+ *   <li>If it went to another node, nothing here shows that. Kafka's Java producer sends to a new leader while
+ *       requests to the old one are in flight. But producers retry only their oldest pending batch. So a node of a
+ *       cluster rejects the first attempt with a retriable error, and accepts the retry.
  * </ul>
  */
 final class ProducerOrder {
@@ -34,27 +35,36 @@ final class ProducerOrder {
     private final RecordBatchView view = new RecordBatchView();
 
     /**
-     * Returns an error if this batch of an idempotent producer must not be appended, because the producer's first batch
-     * for the partition has not been appended yet. Otherwise returns null.
+     * Returns an error if this batch may have overtaken its producer's first batch for the partition. Otherwise returns
+     * null.
+     *
+     * @param hasOtherNodes true if an earlier batch may have gone to another node
      */
-    Append.@Nullable Result check(HostedPartition partition, Append.Part part, long nowMs) {
+    Append.@Nullable Result check(HostedPartition partition, Append.Part part, boolean hasOtherNodes, long nowMs) {
         if (!isSequenced(part) || view.baseSequence() <= 0) {
             return null;
         }
         long producerId = view.producerId();
-        ProducerStates producers = partition.log().producers();
-        if (producers.knows(producerId)) {
+        int sequence = view.baseSequence();
+        if (partition.log().producers().knows(producerId)) {
             return null;
         }
-        boolean isNew = partition.leader().leaderEpoch() > 0
-                && producerId >= partition.firstNewProducerId()
-                && producerId > producers.forgottenUpTo();
-        if (!isNew && earlierError(part, nowMs) == Errors.NONE) {
+        if (earlierError(part, nowMs) != Errors.NONE) {
+            String message = "sequence " + sequence + " of producer " + producerId
+                    + " has overtaken its first batch in this partition";
+            return explain(part, Append.Result.refused(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, message), nowMs);
+        }
+        // If the retry might not be recognized, a rejection could repeat for ever.
+        if (!hasOtherNodes
+                || refused.contains(part.partition(), producerId, view.producerEpoch(), sequence)
+                || refused.isOverrun(nowMs)) {
             return null;
         }
-        String message = "sequence " + view.baseSequence() + " of producer " + producerId
-                + " has overtaken its first batch in this partition";
-        return explain(part, Append.Result.refused(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, message), nowMs);
+        // Every client retries this error.
+        return Append.Result.refused(
+                Errors.NOT_ENOUGH_REPLICAS,
+                "producer " + producerId + " is unknown in this partition, and an earlier batch may be in flight;"
+                        + " a retry of sequence " + sequence + " will be accepted");
     }
 
     /**

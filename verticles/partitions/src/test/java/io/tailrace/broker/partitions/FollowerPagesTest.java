@@ -124,7 +124,7 @@ class FollowerPagesTest {
         try (ShardLog shard = ShardLog.open(directories, ShardLogConfig.of(0), found -> true, LogConfig.DEFAULT, 0)) {
             PartitionLog log =
                     shard.create(new TopicPartition(key.topic(), 0), key.topicId(), LogConfig.from(settings), 0);
-            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false);
             for (int offset = 0; offset < BATCHES; offset++) {
                 ByteBuffer batch = MemoryRecords.withRecords(
                                 offset, Compression.NONE, 0, new SimpleRecord(new byte[1], new byte[VALUE_BYTES]))

@@ -70,7 +70,7 @@ class HostedPartitionTest {
         try (ShardLog shard = open()) {
             PartitionLog log =
                     shard.create(new TopicPartition(key.topic(), 0), key.topicId(), LogConfig.from(Map.of()), 0);
-            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false);
             copy(
                     log,
                     MemoryRecords.withTransactionalRecords(
@@ -98,7 +98,7 @@ class HostedPartitionTest {
         PartitionKey key = PartitionKey.of(topic, 0);
         try (ShardLog shard = open()) {
             PartitionLog log = shard.create(key.topicPartition(), key.topicId(), LogConfig.from(Map.of()), 0);
-            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false);
             SimpleRecord record = new SimpleRecord(new byte[10]);
             copy(log, MemoryRecords.withRecords(0, Compression.NONE, 0, record, record));
             sync(shard);
@@ -120,7 +120,7 @@ class HostedPartitionTest {
         PartitionKey key = PartitionKey.of(topic, 0);
         try (ShardLog shard = open()) {
             PartitionLog log = shard.create(key.topicPartition(), key.topicId(), LogConfig.from(Map.of()), 0);
-            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false);
             SimpleRecord record = new SimpleRecord(new byte[10]);
             copy(log, MemoryRecords.withRecords(0, Compression.NONE, 0, record, record));
             sync(shard);
@@ -143,7 +143,7 @@ class HostedPartitionTest {
         try (ShardLog shard = open()) {
             PartitionLog log =
                     shard.create(new TopicPartition(key.topic(), 0), key.topicId(), LogConfig.from(Map.of()), 0);
-            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 1, 30_000, false);
             copy(log, MemoryRecords.withRecords(0, Compression.NONE, 0, new SimpleRecord(new byte[10])));
             sync(shard);
             try (FileChannel file = FileChannel.open(
@@ -178,7 +178,7 @@ class HostedPartitionTest {
         PartitionKey key = PartitionKey.of(topic, 0);
         try (ShardLog shard = open()) {
             PartitionLog log = shard.create(key.topicPartition(), key.topicId(), LogConfig.DEFAULT, 0);
-            HostedPartition partition = new HostedPartition(key, log, topic, 2, 30_000, false, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 2, 30_000, false);
             partition.follower().step(new FollowerEvent.Followed(1, 0), 0);
             assertThatThrownBy(partition::checkInvariants).hasMessageContaining("will never fetch");
 
@@ -199,7 +199,7 @@ class HostedPartitionTest {
         try (ShardLog shard = open()) {
             LogConfig config = LogConfig.from(Map.of("cleanup.policy", "compact"));
             PartitionLog log = shard.create(key.topicPartition(), key.topicId(), config, 0);
-            HostedPartition partition = new HostedPartition(key, log, topic, 2, 30_000, false, 0);
+            HostedPartition partition = new HostedPartition(key, log, topic, 2, 30_000, false);
             SimpleRecord record = new SimpleRecord(new byte[1], new byte[10]);
             copy(log, MemoryRecords.withRecords(0, Compression.NONE, 0, record));
             sync(shard);

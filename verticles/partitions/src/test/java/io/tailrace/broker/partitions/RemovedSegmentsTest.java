@@ -212,7 +212,7 @@ class RemovedSegmentsTest {
         open();
         log = shard.partition(key.topicPartition()).orElseThrow();
         assertThat(log.isInOrderAt(4)).as("loads the log").isTrue();
-        partition = new HostedPartition(key, log, topic, 1, 30_000, false, 0);
+        partition = new HostedPartition(key, log, topic, 1, 30_000, false);
     }
 
     private void open() {
