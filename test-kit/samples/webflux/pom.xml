@@ -14,7 +14,7 @@
 
   <properties>
     <java.version>17</java.version>
-    <tailrace.version>0.7.0</tailrace.version>
+    <tailrace.version>0.8.0-SNAPSHOT</tailrace.version>
   </properties>
 
   <dependencyManagement>
