@@ -142,8 +142,7 @@ public final class NodeJvm {
     private static List<String> archiveOf(Path jar) {
         Path file = jar.resolveSibling("tests.aot");
         try {
-            if (Files.notExists(file)
-                    || Files.getLastModifiedTime(file).compareTo(Files.getLastModifiedTime(jar)) < 0) {
+            if (Files.notExists(file) || file.toFile().lastModified() < builtAtMs(jar)) {
                 Files.deleteIfExists(file); // classes of another build cause obscure failures
                 record(jar, "-XX:AOTCacheOutput=" + file);
             }
@@ -159,6 +158,16 @@ public final class NodeJvm {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AssertionError(e);
+        }
+    }
+
+    /** Maven leaves the jar as it is if only a library has changed. */
+    private static long builtAtMs(Path jar) throws IOException {
+        try (Stream<Path> libraries = Files.list(jar.resolveSibling("lib"))) {
+            return Stream.concat(Stream.of(jar), libraries)
+                    .mapToLong(it -> it.toFile().lastModified())
+                    .max()
+                    .orElseThrow();
         }
     }
 

@@ -2,12 +2,14 @@
 package io.tailrace.broker.kafkatools;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.tailrace.support.Golden;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,10 +57,23 @@ class BuildLockTest {
         assertThat(start.exitValue()).isZero();
     }
 
+    @Test
+    void aBuildThatLeavesTheJarUnchangedIsNotRepeated() throws Exception {
+        Files.delete(lock);
+        Path jar = home.resolve("verticles/target/tailrace.jar");
+        Files.setLastModifiedTime(jar, FileTime.fromMillis(0));
+        Files.createSymbolicLink(Files.createDirectory(home.resolve("tools")).resolve("mvn"), Path.of("/usr/bin/true"));
+
+        assertThat(start().errorReader(StandardCharsets.UTF_8).lines())
+                .singleElement(STRING)
+                .startsWith("Building Tailrace");
+        assertThat(start().errorReader(StandardCharsets.UTF_8).lines()).isEmpty();
+    }
+
     /** Starts the steps that the launcher takes before it runs a broker. */
     private Process start() throws IOException {
-        String script =
-                "set -eu; home=$1 built=$1/verticles/target jar=$1/verticles/target/tailrace.jar; . \"$2\"; build_once";
+        String script = "set -eu; home=$1 built=$1/verticles/target jar=$1/verticles/target/tailrace.jar java_home=;"
+                + " PATH=$1/tools:$PATH; . \"$2\"; build_once";
         return new ProcessBuilder(
                         "sh",
                         "-c",
