@@ -7,6 +7,7 @@ import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
 import org.apache.avro.SchemaCompatibility.Incompatibility;
@@ -24,7 +25,12 @@ final class AvroComparison {
 
     void compare(Schema reader, Schema writer) {
         work = weight(reader, new IdentityHashMap<>()) + weight(writer, new IdentityHashMap<>());
-        compare(reader, writer, "");
+        try {
+            compare(reader, writer, "");
+        } catch (AvroRuntimeException ambiguous) {
+            // A field's name and one of its aliases each match a field of the writer.
+            comparison.report("", "the reader's aliases are ambiguous: " + ambiguous.getMessage());
+        }
     }
 
     /**

@@ -4,6 +4,7 @@ package io.tailrace.schemas;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -235,6 +236,15 @@ final class AvroSchemaTest {
         ParsedSchema schema = avro(record("A", next.formatted(record("B", next.formatted("'B'")))));
         String json = "{'next':{'B':".repeat(40) + "{'next':null}" + "}}".repeat(40);
         assertThat(roundTrip(schema, json)).isEqualTo(json);
+    }
+
+    @Test
+    void aFieldThatMatchesTwoOfTheWritersIsIncompatible() {
+        ParsedSchema writer = order("{'name':'a','type':'int'},{'name':'b','type':'int'}");
+
+        assertThat(order("{'name':'a','type':'int','aliases':['b']}").problemsReading(writer, false))
+                .singleElement(STRING)
+                .contains("aliases are ambiguous");
     }
 
     @Test
