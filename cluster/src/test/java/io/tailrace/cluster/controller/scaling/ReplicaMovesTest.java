@@ -394,12 +394,17 @@ class ReplicaMovesTest {
         List.of(47, 75, 119).forEach(seed -> new ScalingHistory(seed).run());
     }
 
+    @Test
+    void aShrinkThatWasPlannedForLackOfNodesIsUndoneWhenNodesHaveJoined() {
+        new ScalingHistory(2_701_397).run();
+    }
+
     /** Nodes join, leave, die and return in random order. Then nothing moves twice, and every partition has its replicas on nodes that stay. */
     @Test
     void everyHistoryEndsWithAllReplicasWhereTheyBelong() {
         int first = TestOptions.seed(0);
         for (int seed = first; seed < first + HISTORIES; seed++) {
-            new ScalingHistory(seed).run();
+            assertThatCode(new ScalingHistory(seed)::run).as("seed %d", seed).doesNotThrowAnyException();
         }
     }
 }

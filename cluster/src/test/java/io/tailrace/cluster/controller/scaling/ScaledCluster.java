@@ -32,6 +32,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicDifference;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -277,9 +278,7 @@ final class ScaledCluster {
                 if (calm && was != null && is != null) {
                     assertThat(is.isr().size())
                             .as("copies in sync, before %s, now %s", was, is)
-                            .isGreaterThanOrEqualTo(Math.min(
-                                    was.isr().size(),
-                                    is.replicas().size() - is.removingReplicas().size()));
+                            .isGreaterThanOrEqualTo(Math.min(was.isr().size(), wantedCopies(was, is)));
                 }
                 if (Objects.requireNonNull(is).isr().size() < is.replicas().size()) {
                     behind.add(partition);
@@ -290,6 +289,18 @@ final class ScaledCluster {
         }
         seen = image;
         return List.copyOf(behind);
+    }
+
+    /** One image can both complete a planned shrink and begin to add a replica. The shrink is then judged by its own target. */
+    private static int wantedCopies(PartitionImage was, PartitionImage is) {
+        int target = is.replicas().size() - is.removingReplicas().size();
+        boolean hasShrunk = !was.removingReplicas().isEmpty()
+                && Collections.disjoint(was.removingReplicas(), is.replicas())
+                && is.partitionEpoch() > was.partitionEpoch() + 1;
+        return hasShrunk
+                ? Math.min(
+                        target, was.replicas().size() - was.removingReplicas().size())
+                : target;
     }
 
     private void alter(Uuid topic, PartitionImage partition, List<Integer> isr) {
