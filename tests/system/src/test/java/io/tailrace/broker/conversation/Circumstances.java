@@ -31,6 +31,7 @@ final class Circumstances {
     static final String AFTER_STATE_REQUESTS = " after requests for the state of a share group";
     static final String WITH_ANOTHER_TOPOLOGY = " with another topology";
     static final String WITH_A_MADE_UP_EPOCH = " with a made-up epoch";
+    static final String WITH_A_NEGATIVE_LIMIT = " with a negative limit on which Kafka fails";
     static final String WITHOUT_EFFECT = " for a rule or quota without effect";
 
     private Circumstances() {}
@@ -56,6 +57,7 @@ final class Circumstances {
                         has(before, ApiKeys.READ_SHARE_GROUP_STATE) ? AFTER_STATE_REQUESTS : "",
                         changesTheTopology(before, asked) ? WITH_ANOTHER_TOPOLOGY : "",
                         acknowledgesWithoutALock(before, answers, asked) ? WITHOUT_A_LOCK : "",
+                        failsOnANegativeLimit(asked, answers.get(at)) ? WITH_A_NEGATIVE_LIMIT : "",
                         listsOnlyLaterAborts(answers.get(at)) ? BEYOND_THE_RECORDS : "")
                 .filter(it -> !it.isEmpty())
                 .toList();
@@ -68,6 +70,13 @@ final class Circumstances {
                 .anyMatch(item -> item instanceof Map<?, ?> fields
                         && (List.of().equals(fields.get("ops"))
                                 || (fields.get("host") instanceof String host && !host.equals("*"))));
+    }
+
+    private static boolean failsOnANegativeLimit(Map<String, Object> asked, Map<String, Object> answer) {
+        return asked.get("max_bytes") instanceof Integer limit
+                && limit < 0
+                && elements(answer, "partitions")
+                        .anyMatch(it -> number(it, "error_code") == Errors.UNKNOWN_SERVER_ERROR.code());
     }
 
     private static boolean endsInTheSecondProtocol(Step step) {

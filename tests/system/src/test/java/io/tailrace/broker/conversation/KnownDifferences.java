@@ -18,6 +18,7 @@ import static io.tailrace.broker.conversation.Circumstances.WITHOUT_A_LOCK;
 import static io.tailrace.broker.conversation.Circumstances.WITHOUT_EFFECT;
 import static io.tailrace.broker.conversation.Circumstances.WITH_ANOTHER_TOPOLOGY;
 import static io.tailrace.broker.conversation.Circumstances.WITH_A_MADE_UP_EPOCH;
+import static io.tailrace.broker.conversation.Circumstances.WITH_A_NEGATIVE_LIMIT;
 
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,11 @@ final class KnownDifferences {
             trace(
                             "FETCH session_id: (0 / id\\S+|id\\S+ / 0)",
                             "A fetch session may begin with topics that there are not yet, but not with none.")
+                    .seldomSeen(),
+            trace(
+                            "FETCH responses\\[].*" + WITH_A_NEGATIVE_LIMIT,
+                            "Kafka fails the first partition of such a fetch, lists it in a session, and gives the"
+                                    + " first batch to the next one.")
                     .seldomSeen(),
             trace(
                             "(JOIN_GROUP|SYNC_GROUP|HEARTBEAT|LEAVE_GROUP|DESCRIBE_GROUPS|OFFSET_COMMIT|(CONSUMER_GROUP_DESCRIBE|DELETE_GROUPS) \\S+error_code: (0 / 69|69 / 0)) ?.*"

@@ -35,8 +35,8 @@ final class RareConversations {
 
     /** Each of these shows a seldom entry. The last one fetches from a share-partition that both brokers must load first. */
     static final List<Long> SEEDS = List.of(
-            70L, 312L, 8009L, 8014L, 8015L, 8025L, 8130L, 8240L, 8247L, 8347L, 8455L, 8735L, 8878L, 8897L, 8934L, 9308L,
-            9326L, 9335L, 9554L, 9829L, 9927L, 2701731L, 2703120L, 2706615L, 2708750L, 2710805L);
+            70L, 312L, 7379L, 8009L, 8014L, 8015L, 8025L, 8130L, 8240L, 8247L, 8347L, 8455L, 8735L, 8878L, 8897L, 8934L,
+            9308L, 9326L, 9335L, 9554L, 9829L, 9927L, 2701731L, 2703120L, 2706615L, 2708750L, 2710805L);
 
     /** The written conversations are numbered from here, beyond all seeds that a run can choose. */
     private static final long FIRST_NUMBER = 9_000_000_000L;
