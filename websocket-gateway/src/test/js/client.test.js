@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../main/web/client.js';
-import { deferred, serverThat, settled, until } from './mock-server.js';
+import { deferred, push, serverThat, settled, until } from './mock-server.js';
 
 test('a subscription that the server refuses fails', async () => {
   const { client } = serverThat((frame) => frame.type === 'sub' && { type: 'err', id: frame.id, code: 'bad-frame', retriable: false, text: 'bad "from"' });
@@ -366,6 +366,42 @@ test('a member of a share group with a window of one locks the next record when 
   assert.deepEqual(frames, ['share', 'credit']);
   client.close();
   await next;
+});
+
+test('answers that wait for an earlier one share a frame, and an expired lock fails only its own answer', async () => {
+  const records = [0, 1, 2, 3, 4].map((offset) => ({ deliveries: 1, record: { offset, timestamp: 1, key: null, value: '' } }));
+  const sent = [];
+  const { client, sockets } = serverThat((frame) => {
+    if (frame.type === 'answer') sent.push(frame);
+    return frame.type === 'share' && { type: 'shared', id: frame.id, partition: 0, lockMs: 30_000, bytes: 4, records };
+  });
+  const mails = client.share('mails', { group: 'mailers' });
+  const results = [];
+  for (let i = 0; i < 5; i++) results.push((await mails.next()).value.accept().then(() => 'stored', (failure) => failure.code));
+  for (const { id, seq, offsets } of sent) {
+    push(sockets[0], offsets.includes(3) ? { type: 'err', seq, code: 'not-assigned', retriable: false, text: 'too late' } : { type: 'answered', id, seq });
+    await settled();
+  }
+
+  assert.deepEqual(await Promise.all(results), ['stored', 'stored', 'stored', 'not-assigned', 'stored']);
+  assert.deepEqual(sent.map((it) => it.offsets), [[0], [1, 2, 3, 4], [1, 2], [3, 4], [3], [4]]);
+  client.close();
+});
+
+test('a member of a share group sends its waiting answers before it leaves, and grants credit by halves of its window', async () => {
+  const frames = [];
+  const records = [0, 1, 2, 3].map((offset) => ({ deliveries: 1, record: { offset, timestamp: 1, key: null, value: '' } }));
+  const { client } = serverThat((frame) => {
+    frames.push(`${frame.type} ${frame.offsets ?? frame.records ?? ''}`.trim());
+    return frame.type === 'share' && { type: 'shared', id: frame.id, partition: 0, lockMs: 30_000, bytes: 4, records };
+  });
+  for await (const mail of client.share('mails', { group: 'mailers', window: { records: 4 } })) {
+    mail.accept();
+    if (mail.offset === 3) break;
+  }
+
+  assert.deepEqual(frames, ['share', 'answer 0', 'credit 2', 'answer 1,2,3', 'unsub']);
+  client.close();
 });
 
 test('a share group must be named', () => {

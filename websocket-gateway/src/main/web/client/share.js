@@ -5,6 +5,7 @@ import { TailraceError } from './errors.js';
 import { check } from './options.js';
 import { Reader } from './reader.js';
 import { Received } from './record.js';
+import { ShareAnswers } from './share-answers.js';
 
 export class Share extends Reader {
   #topic;
@@ -18,6 +19,8 @@ export class Share extends Reader {
   #owed = { records: 0, bytes: 0 };
   /** The records that the application has taken and not yet answered, with the time at which each lock ends. @type {Map<object, number>} */
   #inWork = new Map();
+  /** @type {ShareAnswers | undefined} */
+  #answers;
   #isLeaving = false;
   #isStopped = false;
 
@@ -40,6 +43,7 @@ export class Share extends Reader {
 
   /** Leaves the group. Other members get the unacknowledged records at once. */
   end() {
+    this.#answers?.flush();
     this.#life++;
     this.#queue = [];
     super.end();
@@ -63,6 +67,7 @@ export class Share extends Reader {
   finish(isLate) {
     this.#isLeaving = true;
     this.#isStopped = isLate;
+    this.#answers?.flush();
     this.#dropExpired();
     return this.#inWork.size === 0 && (isLate || this.#queue.length === 0);
   }
@@ -75,13 +80,18 @@ export class Share extends Reader {
     }
   }
 
+  /** While records are queued, it waits for half of the window, because each grant makes the node fetch. */
   #grant() {
+    if (this.#queue.length > 0 && 2 * this.#owed.records < this.#window.records && 2 * this.#owed.bytes < this.#window.bytes) return;
     if (this.#owed.records > 0 && !this.#isLeaving) this.#link.send({ type: 'credit', id: this.id, ...this.#owed });
     this.#owed = { records: 0, bytes: 0 };
   }
 
   frame() {
-    this.#life++;
+    const life = ++this.#life;
+    this.#answers = new ShareAnswers((frame) => (life === this.#life
+      ? this.#link.ask(frame)
+      : Promise.reject(new TailraceError('not-assigned', false, 'the connection was lost or closed, and the record comes again'))));
     this.#queue = [];
     this.#owed = { records: 0, bytes: 0 };
     this.#inWork.clear();
@@ -92,14 +102,12 @@ export class Share extends Reader {
   on(frame) {
     if (frame.type === 'subbed') this.emit({ type: 'open' });
     if (frame.type !== 'shared') return;
-    const life = this.#life;
+    const answers = /** @type {ShareAnswers} */ (this.#answers);
     frame.records.forEach(({ deliveries, record: it }, i) => {
       const record = new Received(it, frame.partition);
       const say = (as) => {
         if (this.#inWork.delete(record) && as === 'renew') this.#inWork.set(record, performance.now() + frame.lockMs);
-        const answered = life === this.#life
-          ? this.#link.ask({ type: 'answer', partition: frame.partition, offsets: [it.offset], as })
-          : Promise.reject(new TailraceError('not-assigned', false, 'the connection was lost or closed, and the record comes again'));
+        const answered = answers.add(frame.partition, it.offset, as);
         answered.catch(() => {}); // avoids an unhandled rejection if the application ignores this promise
         return answered;
       };

@@ -8,9 +8,12 @@ import io.tailrace.gateway.wire.SharedRecords;
 import io.tailrace.protocol.ShareProtocol;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
@@ -53,6 +56,10 @@ final class ShareLine {
     private Set<Integer> partitions = Set.of();
     private Uuid topic = Uuid.ZERO_UUID;
     private List<Said> said = new ArrayList<>();
+
+    /** One expired lock makes the node refuse all answers for its partition. These are the halves of such requests. */
+    private final Deque<List<Said>> refused = new ArrayDeque<>();
+
     private Fetched undelivered = Fetched.NONE;
 
     /** The share session epoch to use in the next acknowledgement request; 0 if no session is open. */
@@ -90,9 +97,10 @@ final class ShareLine {
         if (isClosed || isAnswering) {
             return;
         }
-        if (!said.isEmpty() && epoch > 0) {
+        boolean hasAnswers = !said.isEmpty() || !refused.isEmpty();
+        if (hasAnswers && epoch > 0) {
             acknowledge(epoch);
-        } else if (!isFetching && !said.isEmpty()) {
+        } else if (!isFetching && hasAnswers) {
             fetch(NOTHING, 0); // An empty fetch opens the share session that acknowledgements need
         } else if (!isFetching && !undelivered.partitions().isEmpty() && member.canReceive()) {
             Future<Fetched> next = Future.succeededFuture(undelivered);
@@ -260,21 +268,38 @@ final class ShareLine {
     }
 
     private void acknowledge(int withEpoch) {
-        List<Said> now = said;
-        said = new ArrayList<>();
+        List<Said> now = refused.isEmpty() ? takeSaid() : refused.remove();
         isAnswering = true;
         ask(withEpoch, now).onComplete(done -> {
             isAnswering = false;
             Errors error = done.succeeded() ? Errors.forCode(done.result().errorCode()) : Errors.NETWORK_EXCEPTION;
             if (error == Errors.NONE) {
                 epoch = withEpoch + 1;
-                now.forEach(each -> tell(each, error(done.result(), each.partition())));
+                now.stream()
+                        .collect(Collectors.groupingBy(Said::partition))
+                        .forEach((partition, some) -> complete(some, error(done.result(), partition)));
             } else {
                 epoch = 0;
                 now.forEach(each -> tell(each, error));
             }
             turn();
         });
+    }
+
+    private List<Said> takeSaid() {
+        List<Said> all = said;
+        said = new ArrayList<>();
+        return all;
+    }
+
+    private void complete(List<Said> ofPartition, Errors error) {
+        int count = ofPartition.size();
+        if (error == Errors.INVALID_RECORD_STATE && count > 1 && !isClosed) {
+            refused.addFirst(ofPartition.subList(count / 2, count));
+            refused.addFirst(ofPartition.subList(0, count / 2));
+        } else {
+            ofPartition.forEach(each -> tell(each, error));
+        }
     }
 
     private static void tell(Said said, Errors error) {
@@ -305,13 +330,15 @@ final class ShareLine {
                         about.partitions().add(first);
                         return first;
                     });
+            List<AcknowledgementBatch> ranges = partition.acknowledgementBatches();
+            List<Byte> type = List.of(each.as().code());
             for (long offset : each.offsets()) {
-                partition
-                        .acknowledgementBatches()
-                        .add(new AcknowledgementBatch()
-                                .setFirstOffset(offset)
-                                .setLastOffset(offset)
-                                .setAcknowledgeTypes(List.of(each.as().code())));
+                if (ranges.isEmpty()
+                        || ranges.getLast().lastOffset() + 1 != offset
+                        || !ranges.getLast().acknowledgeTypes().equals(type)) {
+                    ranges.add(new AcknowledgementBatch().setFirstOffset(offset).setAcknowledgeTypes(type));
+                }
+                ranges.getLast().setLastOffset(offset);
             }
         }
         ShareAcknowledgeRequestData request = new ShareAcknowledgeRequestData()
@@ -334,8 +361,9 @@ final class ShareLine {
     void close() {
         isClosed = true;
         if (epoch > 0) {
-            List<Said> last = said;
-            said = new ArrayList<>();
+            refused.add(takeSaid());
+            List<Said> last = refused.stream().flatMap(List::stream).toList();
+            refused.clear();
             ask(CLOSING, last)
                     .onComplete(done -> last.forEach(each -> tell(
                             each,

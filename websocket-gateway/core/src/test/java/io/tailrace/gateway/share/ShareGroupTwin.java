@@ -10,6 +10,7 @@ import io.tailrace.cluster.share.SharePartition;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -85,6 +86,11 @@ final class ShareGroupTwin implements KafkaApis {
         }
         if (request instanceof ShareAcknowledgeRequestData) {
             acknowledgedAt = node;
+            // The response comes in a later task, so that further answers can wait for it.
+            Promise<Void> later = Promise.promise();
+            Vertx.currentContext().runOnContext(later::complete);
+            return ask(visitor, version, request)
+                    .compose(response -> later.future().map(response));
         }
         return ask(visitor, version, request);
     }

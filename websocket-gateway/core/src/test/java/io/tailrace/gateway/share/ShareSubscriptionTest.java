@@ -25,6 +25,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ShareFetchResponseData.AcquiredRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -139,6 +140,24 @@ class ShareSubscriptionTest {
         });
         assertThat(second.next()).isEqualTo(record(1, 2));
         assertThat(first.records).isEmpty();
+    }
+
+    @Test
+    void aLostLockFailsOnlyItsOwnAnswer() throws Exception {
+        Member member = new Member(5);
+        for (int offset = 0; offset < 5; offset++) {
+            member.next();
+        }
+        member.answer(2, ShareAnswer.RELEASE);
+
+        List<Boolean> stored = on(() -> Future.all(LongStream.range(0, 5)
+                        .mapToObj(offset -> member.subscription
+                                .answer(0, List.of(offset), ShareAnswer.ACCEPT)
+                                .transform(result -> Future.succeededFuture(result.succeeded())))
+                        .toList())
+                .map(all -> all.<Boolean>list()));
+
+        assertThat(stored).containsExactly(true, true, false, true, true);
     }
 
     @Test
