@@ -14,11 +14,11 @@ import java.util.stream.IntStream;
  * @param high the upper end of the interval, or the highest sample
  * @param count the number of samples; if it is 0, the other values are NaN
  */
-record Estimate(double median, double low, double high, int count) {
+public record Estimate(double median, double low, double high, int count) {
 
     private static final double TAIL_PROBABILITY = 0.025;
 
-    static Estimate of(List<Double> samples) {
+    public static Estimate of(List<Double> samples) {
         double[] sorted = samples.stream().mapToDouble(it -> it).sorted().toArray();
         int count = sorted.length;
         if (count == 0) {

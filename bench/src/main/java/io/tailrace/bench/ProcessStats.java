@@ -18,16 +18,13 @@ import java.nio.file.Path;
  */
 public record ProcessStats(double cpuS, double jitS, long residentBytes, int fileCount) {
 
-    /** The kernel's USER_HZ, the unit of CPU times in {@code /proc}. It is 100 on every Linux that a JVM runs on. */
-    private static final double TICKS_PER_S = 100;
-
     private static final long PAGE_BYTES = 4096;
 
     /** Reads the usage of a process. Throws if there is no such process. */
     public static ProcessStats read(long pid) {
         Path proc = Path.of("/proc", Long.toString(pid));
         try {
-            String[] stat = fields(Files.readString(proc.resolve("stat")));
+            double cpuS = CpuClock.seconds(pid);
             double jitS = 0;
             try (DirectoryStream<Path> tasks = Files.newDirectoryStream(proc.resolve("task"))) {
                 for (Path task : tasks) {
@@ -41,7 +38,7 @@ public record ProcessStats(double cpuS, double jitS, long residentBytes, int fil
                 }
             }
             long pages = Long.parseLong(Files.readString(proc.resolve("statm")).split(" ")[1]);
-            return new ProcessStats(cpuSeconds(stat), jitS, pages * PAGE_BYTES, files);
+            return new ProcessStats(cpuS, jitS, pages * PAGE_BYTES, files);
         } catch (IOException e) {
             throw new UncheckedIOException("the broker's process " + pid + " cannot be read: has it died?", e);
         }
@@ -70,23 +67,12 @@ public record ProcessStats(double cpuS, double jitS, long residentBytes, int fil
 
     private static double jitSeconds(Path task) {
         try {
-            String stat = Files.readString(task.resolve("stat"));
-            String thread = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
-            return thread.startsWith("C1 Compiler") || thread.startsWith("C2 Compiler") ? cpuSeconds(fields(stat)) : 0;
+            String thread = Files.readString(task.resolve("comm"));
+            return thread.startsWith("C1 Compiler") || thread.startsWith("C2 Compiler")
+                    ? Long.parseLong(Files.readString(task.resolve("schedstat")).split(" ")[0]) / 1e9
+                    : 0;
         } catch (IOException e) {
             return 0; // the thread ended after it was listed
         }
-    }
-
-    /**
-     * Splits a line of {@code /proc/PID/stat} into the fields that follow the command name. That name is in
-     * parentheses, and may itself contain spaces and parentheses.
-     */
-    private static String[] fields(String stat) {
-        return stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-    }
-
-    private static double cpuSeconds(String[] stat) {
-        return (Long.parseLong(stat[11]) + Long.parseLong(stat[12])) / TICKS_PER_S;
     }
 }

@@ -24,8 +24,10 @@ public final class FeatureBench {
     /**
      * @param only names of rows, features or interfaces; empty for all rows
      * @param scale multiplies the sizes. A row whose small input is then too small to measure is only checked
+     * @param rounds how often each input is measured. The report has the medians
      */
-    public record Plan(TailraceNode build, List<String> only, double scale, long seed, LocalServer.Place place) {}
+    public record Plan(
+            TailraceNode build, List<String> only, double scale, int rounds, long seed, LocalServer.Place place) {}
 
     private record Task(Job job, int size) {}
 
@@ -50,6 +52,7 @@ public final class FeatureBench {
         }
         Map<String, String> facts = new LinkedHashMap<>(plan.place().enter());
         facts.put("build", plan.build().description());
+        facts.put("rounds", Integer.toString(plan.rounds()));
         facts.put("seed", Long.toString(plan.seed()));
         out.println(BenchPage.top(List.of("Features"), facts) + "\n");
         List<FeatureTable.Line> lines = new ArrayList<>();
@@ -101,10 +104,15 @@ public final class FeatureBench {
             return new Outcome.Checked();
         }
         trial(job, job.isCommand() ? smallSize : size, Purpose.UNCOUNTED);
-        return new Outcome.Measured(
-                trial(job, LEAST_ROWS, Features.isOnlyABaseline(job) ? Purpose.MEASURED : Purpose.AFTER_COLLECTION),
-                Features.isOnlyABaseline(job) ? Usage.NONE : trial(job, smallSize, Purpose.MEASURED),
-                trial(job, size, Purpose.MEASURED));
+        boolean isOnlyABaseline = Features.isOnlyABaseline(job);
+        List<Outcome.Measured> rounds = new ArrayList<>();
+        while (rounds.size() < plan.rounds()) {
+            rounds.add(new Outcome.Measured(
+                    trial(job, LEAST_ROWS, isOnlyABaseline ? Purpose.MEASURED : Purpose.AFTER_COLLECTION),
+                    isOnlyABaseline ? Usage.NONE : trial(job, smallSize, Purpose.MEASURED),
+                    trial(job, size, Purpose.MEASURED)));
+        }
+        return Outcome.Measured.median(rounds);
     }
 
     private Usage trial(Job job, int size, Purpose purpose) throws Exception {

@@ -55,12 +55,12 @@ final class Features {
             new Feature("decode.command", 100_000, CommandJobs.DECODE_AVRO, CommandJobs.KCAT_J),
             new Feature("apply.command", 500, OperatorJobs.APPLY, OperatorJobs.CREATE_TOPICS),
             new Feature("topics.console", 500, OperatorJobs.CONSOLE_TOPICS, OperatorJobs.DESCRIBE_TOPICS),
-            new Feature("beside-bulk.kafka", 30, KafkaJobs.PRODUCE_BESIDE_BULK, KafkaJobs.PRODUCE_SINGLY),
             new Feature("tiered.kafka", 500_000, OperatorJobs.READ_TIERED, KafkaJobs.CONSUME),
             new Feature("mirror.command", 500_000, OperatorJobs.MIRROR, OperatorJobs.KCAT_PIPE),
             new Feature("backup.kafka", 500_000, OperatorJobs.BACK_UP, KafkaJobs.PRODUCE),
             new Feature("restore-topic.command", 500_000, OperatorJobs.RESTORE_TOPIC, CommandJobs.SYNCED_COPY),
-            new Feature("restore-node.command", 500_000, OperatorJobs.RESTORE_NODE, CommandJobs.SYNCED_COPY));
+            new Feature("restore-node.command", 500_000, OperatorJobs.RESTORE_NODE, CommandJobs.SYNCED_COPY),
+            new Feature("beside-bulk.kafka", 100, KafkaJobs.PRODUCE_BESIDE_BULK, KafkaJobs.KAFKA_BESIDE_BULK));
 
     private Features() {}
 

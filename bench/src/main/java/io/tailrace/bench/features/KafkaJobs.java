@@ -140,6 +140,11 @@ final class KafkaJobs {
         }
     });
 
+    static final Job KAFKA_BESIDE_BULK = Job.of("Apache Kafka under the same load", trial -> {
+        trial.moveToKafka();
+        PRODUCE_BESIDE_BULK.steps().run(trial);
+    });
+
     private KafkaJobs() {}
 
     private static Job acknowledged(String title, int batchSize) {

@@ -2,6 +2,7 @@
 package io.tailrace.bench.features;
 
 import io.tailrace.bench.Cleanup;
+import io.tailrace.bench.Clients;
 import io.tailrace.bench.Target;
 import io.tailrace.bench.local.LocalServer;
 import io.tailrace.bench.local.TailraceNode;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 
 /** What the trials of a run share: nodes, files and prepared topics. Each is created when the first trial needs it. */
 final class Site implements AutoCloseable {
@@ -26,6 +28,7 @@ final class Site implements AutoCloseable {
     private final Map<String, String> prepared = new HashMap<>();
     private final Path folder;
     private final Vertx vertx = Vertx.vertx();
+    private @Nullable Node kafka;
 
     Site(TailraceNode build, LocalServer.Place place, PrintStream err) throws IOException, InterruptedException {
         this.build = build;
@@ -76,6 +79,20 @@ final class Site implements AutoCloseable {
             nodes.put(settings, node);
         }
         return node;
+    }
+
+    /** Returns an Apache Kafka with its defaults. Nothing listens at its HTTP address. */
+    Node kafka() throws Exception {
+        if (kafka == null) {
+            if (!TailraceNode.ours().hasSources()) {
+                throw new MissingToolException("a checkout, to fetch Apache Kafka");
+            }
+            LocalServer server = newServer(place);
+            Target target = server.startKafka(err);
+            Clients.awaitCluster(target);
+            kafka = new Node(server, target, new Http(LocalServer.HOST + ":" + server.httpPort()));
+        }
+        return kafka;
     }
 
     /** Prepares something that trials only read, unless an earlier trial has done so, and returns its name. */

@@ -87,6 +87,10 @@ final class Trial {
         node = site.node(settings);
     }
 
+    void moveToKafka() throws Exception {
+        node = site.kafka();
+    }
+
     Shell shell() {
         return shell.set("TAILRACE_SERVER", target().bootstrap()).set("HTTP", http().address());
     }

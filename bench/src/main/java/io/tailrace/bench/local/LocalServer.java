@@ -7,6 +7,7 @@ import io.tailrace.bench.ProcessStats;
 import io.tailrace.bench.StartedBroker;
 import io.tailrace.bench.Target;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -121,6 +122,11 @@ public final class LocalServer implements AutoCloseable {
             nodes.add(launch(build.prepare(Files.createDirectories(folderOf(id)), layout, id, all, cores)));
         }
         return nodes.getFirst();
+    }
+
+    /** Starts Apache Kafka with its defaults, without waiting until it is ready. The first call downloads it, which needs a checkout. */
+    public Target startKafka(PrintStream err) throws IOException, InterruptedException {
+        return launch(Build.find(OwnBrokers.KAFKA, err).prepare(folder, layout, 1, Map.of(), cores));
     }
 
     private Path folderOf(int id) {

@@ -98,6 +98,10 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
         return build + (isUnsynced ? ", but it does not sync appends or use TLS between nodes" : "");
     }
 
+    public boolean hasSources() {
+        return Files.exists(home.resolve("pom.xml"));
+    }
+
     private boolean isInHome() {
         return !program.contains(File.pathSeparator)
                 && Path.of(program).toAbsolutePath().startsWith(home);
@@ -168,6 +172,7 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
         command.addAll(List.of("-XX:TrimNativeHeapInterval=10000", "-Xlog:trimnative=off"));
         command.add("--sun-misc-unsafe-memory-access=allow");
         command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining", "-XX:-AOTAdapterCaching"));
+        command.add("-XX:-AOTStubCaching");
         if (program.endsWith(".jar") && !program.contains(File.pathSeparator)) {
             command.addAll(archive(Path.of(program)));
             command.addAll(List.of("-jar", program));

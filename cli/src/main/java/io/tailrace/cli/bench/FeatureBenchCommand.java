@@ -33,6 +33,7 @@ final class FeatureBenchCommand {
                         "the rows to run, such as consume.http; all of a feature, such as consume; or all of an"
                                 + " interface: kafka, http, page, java, command or console"),
                 Option.of("--scale", "X", "multiplies the sizes of the inputs (default: 1); 0 only checks each row"),
+                Option.of("--rounds", "N", "how often each input is measured (default: 3); the report has the medians"),
                 Option.of("--seed", "N", "the seed of the inputs (default: a new one)"),
                 Option.of("--build", "BUILD", "measure this build instead: a folder with Tailrace, or a tailrace.jar"),
                 Option.of("--dir", "FOLDER", "the parent of the nodes' data and the inputs (default: /var/tmp)"));
@@ -47,6 +48,7 @@ final class FeatureBenchCommand {
                             : TailraceNode.ours(),
                     call.items("--only"),
                     call.decimal("--scale", 1),
+                    Math.clamp(call.number("--rounds").orElse(3), 1, Integer.MAX_VALUE),
                     call.number("--seed")
                             .orElseGet(() -> ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE)),
                     new LocalServer.Place(BenchCommand.dataParent(call), CoreSplit.of("all"), false));
