@@ -43,6 +43,9 @@ function withoutJson(it, field) {
   return unwritable(`${typeof it === 'number' ? it : `a value of type ${kindOf(it)}`}${field ? ` in "${field}"` : ''} has no JSON; call, await or convert it first`);
 }
 
+/** Sixteen digits, also with a decimal point. Without a quantifier, V8 skips ahead in the text, which is ten times as fast. */
+const LONG_NUMBER = new RegExp(`\\d${'[\\d.]'.repeat(15)}`);
+
 /** Texts and numbers of JSON. */
 const SCALARS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
@@ -52,7 +55,7 @@ const SCALARS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
  */
 export function exact(json, needsString = isUnsafeInteger) {
   const parsed = JSON.parse(json); // first, as the replacement could make invalid JSON valid
-  if (!/\d[\d.]{15}/.test(json)) return parsed;
+  if (!LONG_NUMBER.test(json)) return parsed;
   const quoted = json.replace(SCALARS, (it) => (it.length > 15 && it[0] !== '"' && needsString(it) ? `"${it}"` : it));
   return quoted.length === json.length ? parsed : JSON.parse(quoted);
 }
