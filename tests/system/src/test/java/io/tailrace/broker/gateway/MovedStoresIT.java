@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
+import io.tailrace.broker.ClusterProcesses.Place;
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
@@ -35,7 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Moves the only replica of a view and of a scheduling topic to another node. With {@code tailrace.full}, each has a million rows, and
  * the new leader must have done most of its work before it leads. Small stores cost too little for that comparison.
  *
- * <p>It prints what a page and a consumer notice of these moves, and of a change of leader between replicas that have their stores.
+ * <p>It prints what a page and a consumer notice of these moves, and of changes of leader between replicas that have their stores. The
+ * first of these goes to a node that has never led either, because a JVM is slow in its first use of any code.
  */
 @Tag("cluster")
 @Timeout(1_800)
@@ -51,9 +54,10 @@ final class MovedStoresIT {
 
     @Test
     void theNewLeaderHasBuiltItsStoresBeforeItLeads(@TempDir Path dir) throws Throwable {
-        try (ClusterProcesses cluster = new ClusterProcesses(dir, 2)) {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, places(dir))) {
             cluster.start(1, "http.port", Integer.toString(port), "http.authentication", "none");
             cluster.start(2);
+            cluster.start(3);
             cluster.awaitServing();
             try (Admin admin = cluster.admin();
                     KafkaProducer<String, String> producer =
@@ -79,16 +83,46 @@ final class MovedStoresIT {
                     move(cluster, admin, "tickets", this::openTable);
                     move(cluster, admin, "timers", () -> deliver(cluster, producer, "after"));
                 });
-                STORED.forEach(topic -> reassign(admin, topic, 2, 1));
-                STORED.forEach(topic -> lead(admin, topic, 1, 2));
-                Eventually.await().atMost(PATIENCE).untilAsserted(this::openTable);
+                STORED.forEach(topic -> reassign(admin, topic, 2, 3));
+                if (TestOptions.isFull()) {
+                    awaitIdle(cluster, 3);
+                }
                 measure(
                         cluster,
                         producer,
-                        "a normal change of leader",
-                        () -> STORED.forEach(topic -> lead(admin, topic, 2, 1)));
+                        "a first change of leader",
+                        () -> STORED.forEach(topic -> lead(admin, topic, 3, 2)));
+                measure(
+                        cluster,
+                        producer,
+                        "a later change of leader",
+                        () -> STORED.forEach(topic -> lead(admin, topic, 2, 3)));
             }
         }
+    }
+
+    /** Keeps a build off the core of the node that serves, as on a machine of its own. */
+    private static List<Place> places(Path dir) throws IOException {
+        List<Place> places = ClusterProcesses.onLoopback(dir, 3);
+        return !TestOptions.isFull()
+                ? places
+                : places.stream()
+                        .map(it -> new Place(
+                                it.host(),
+                                it.kafkaPort(),
+                                it.clusterPort(),
+                                it.data(),
+                                List.of("taskset", "--cpu-list", it.equals(places.getFirst()) ? "0" : "1")))
+                        .toList();
+    }
+
+    /** No request shows a follower's store, so this waits until the node has used little CPU for a second. */
+    private static void awaitIdle(ClusterProcesses cluster, int node) {
+        Eventually.await().atMost(PATIENCE).until(() -> {
+            Duration before = cluster.cpu(node);
+            Thread.sleep(1_000);
+            return cluster.cpu(node).minus(before).toMillis() < 150;
+        });
     }
 
     private void measure(
@@ -101,6 +135,9 @@ final class MovedStoresIT {
             System.out.printf(
                     "%s, %d rows: a table was partial for at most %d ms, its changes took at most %d ms, and schedules were at most %d ms late%n",
                     what, ROWS, worst.partialMs(), worst.changeMs(), worst.latenessMs());
+            if (TestOptions.isFull()) {
+                assertThat(worst.partialMs()).as("partial during " + what).isZero();
+            }
         }
     }
 

@@ -72,7 +72,7 @@ final class StoreFollower {
 
     private static final Backoff FAILURE_BACKOFF = new Backoff(100, 10_000);
 
-    /** A store this close to the end of its log is ready, because it applies the rest within a change of leader. */
+    /** A ready store stays so while it is this close to the end of its log, so that a burst of writes does not change that. */
     private static final long MAX_READY_LAG_OFFSETS = 10_000;
 
     private record Published(SortedStore store, int leaderEpoch, boolean isInSync, long offset) {}
@@ -423,9 +423,9 @@ final class StoreFollower {
         // A burst of writes must not make the controller give up a leader's store for one that is far from built.
         boolean isCaughtUp = log.stableEnd() - cursor.offset() <= MAX_READY_LAG_OFFSETS || (isReady && isLeader);
         hasCaughtUp = hasCaughtUp || isCaughtUp;
-        // A cold store is right but slow. It delays a planned change of leader once, and never makes a ready store
-        // unready.
-        boolean isFast = isReady || isLeader || target.isWarm();
+        // A planned change of leader begins as soon as the store is ready, and would stop its readers for the rest of the build.
+        // A cold store is right but slow. Both delay that change once, and never make a ready store unready.
+        boolean isFast = isReady || isLeader || (isAtEnd && target.isWarm());
         setReady(isCaughtUp && isFast && isInSync(topic) && builtFrom == 0);
         if (isAtEnd && !isBusy && hasAdvanced && !isLeader) {
             stepAfter(FOLLOWER_PAUSE_MS);

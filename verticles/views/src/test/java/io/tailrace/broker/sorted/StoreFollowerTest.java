@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.sorted;
 
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import static io.tailrace.support.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -514,6 +516,23 @@ class StoreFollowerTest {
             }
         });
         assertThat(stores.ready()).isEmpty();
+    }
+
+    @Test
+    void aFollowersStoreFirstBecomesReadyAtTheEndOfItsLog() {
+        LongStream.range(0, 300).forEach(i -> replica.log.put(2 * i, "key"));
+        startEmptyAndOutOfSync(Map.of());
+        CompletableFuture<Long> offsetWhenReady = new CompletableFuture<>();
+        stores.onReadinessChange(() -> {
+            if (!offsetWhenReady.isDone()) {
+                try (StoreSnapshot store = stores.snapshot(PARTITION)) {
+                    offsetWhenReady.complete(store.offset());
+                }
+            }
+        });
+        follow(true);
+
+        assertThat(offsetWhenReady).succeedsWithin(Duration.ofMinutes(2)).isEqualTo(599L);
     }
 
     @Test

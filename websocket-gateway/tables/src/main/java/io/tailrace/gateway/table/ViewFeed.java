@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.table;
 
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.bus.LogCursor;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.memory.MemoryAccount;
@@ -50,8 +51,6 @@ final class ViewFeed implements ViewLookups.Leader, LagWatch.Watched {
     /** After this many failed checks, clients that have no rows yet get an error. A normal failover causes fewer. */
     private static final int MAX_FAILED_CHECKS = 10;
 
-    private static final long NOT_CURRENT = Long.MAX_VALUE;
-
     final ViewTable table;
 
     private final Tables.Dependencies deps;
@@ -62,15 +61,13 @@ final class ViewFeed implements ViewLookups.Leader, LagWatch.Watched {
     private final Consumer<ViewFeed> onLost;
     private final TopicTap tap;
     private final Freshness freshness;
+    private final ViewCurrency currency = new ViewCurrency();
 
     /** Null while the feed is outside the tail. */
     private @Nullable TailInbox inbox;
 
     /** Where the next read begins; null before the first check. */
     private @Nullable Position position;
-
-    /** The offset from which on the view is known to be up to date with its source. */
-    private long currentFrom = NOT_CURRENT;
 
     private volatile long longestPauseMs;
     private long stepBytes;
@@ -142,7 +139,7 @@ final class ViewFeed implements ViewLookups.Leader, LagWatch.Watched {
     }
 
     private boolean isPartial() {
-        return table.lookups.position().offset() < currentFrom || lagMs() > LagWatch.MAX_LAG_MS;
+        return !currency.isCurrentAt(table.lookups.position().offset()) || lagMs() > LagWatch.MAX_LAG_MS;
     }
 
     void tick() {
@@ -153,10 +150,11 @@ final class ViewFeed implements ViewLookups.Leader, LagWatch.Watched {
             step();
         }
         if (freshness.beginCheck(nowMs)) {
+            int askedEpoch = leaderEpoch();
             // The state comes first, so that the log's end includes the records that have made the view current.
             findReplaced(0, PackedOffsets.NONE)
                     .compose(state -> inNewTask(LogReads.ranges(deps.logs(), topic, List.of(0)))
-                            .onSuccess(ranges -> onChecked(state.isCurrent(), ranges)))
+                            .onSuccess(ranges -> onChecked(state.isCurrent(), ranges, askedEpoch, nowMs)))
                     .onFailure(failure -> {
                         LOG.debug("{}: could not get the state of the view", topic.name(), failure);
                         onCheckFailed();
@@ -164,6 +162,13 @@ final class ViewFeed implements ViewLookups.Leader, LagWatch.Watched {
         }
         table.tick(lagMs(), freshness.backlog());
         longestPauseMs = table.lookups.longestPauseMs();
+    }
+
+    private int leaderEpoch() {
+        return partition
+                .in(deps.metadata().image())
+                .map(PartitionImage::leaderEpoch)
+                .orElse(LogCursor.NO_EPOCH);
     }
 
     private void onCheckFailed() {
@@ -177,7 +182,7 @@ final class ViewFeed implements ViewLookups.Leader, LagWatch.Watched {
         }
     }
 
-    private void onChecked(boolean isCurrent, List<Range> ranges) {
+    private void onChecked(boolean isCurrent, List<Range> ranges, int askedEpoch, long askedMs) {
         if (ranges.isEmpty() || isClosed) {
             onCheckFailed();
             return;
@@ -187,7 +192,11 @@ final class ViewFeed implements ViewLookups.Leader, LagWatch.Watched {
         if (!hasBegun) {
             position = Position.at(Math.max(log.from(), log.until() - 1)); // The last batch has the leader epoch.
         }
-        currentFrom = isCurrent ? Math.min(currentFrom, log.until()) : NOT_CURRENT;
+        if (isCurrent) {
+            currency.onCurrent(log.until(), askedEpoch, askedMs);
+        } else {
+            currency.onNotCurrent(leaderEpoch(), later.nowMs());
+        }
         if (!freshness.onChecked(log.until(), later.nowMs())) {
             leaveTail();
         }
