@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class RegistryState {
 
     /** The estimated heap overhead of a schema and of any other entry, without their texts. */
-    private static final int SCHEMA_BYTES = 400;
+    private static final int SCHEMA_BYTES = 520;
 
     private static final int ENTRY_BYTES = 160;
 
@@ -121,6 +121,13 @@ public final class RegistryState {
         return subjects.values().stream().flatMap(versions -> versions.list().stream());
     }
 
+    /** Returns the versions that have this schema, in no order. Its cost does not grow with the other subjects. */
+    Stream<SubjectVersion> versionsWith(StoredSchema schema) {
+        return schema.subjects().stream()
+                .flatMap(subject -> versions(subject).stream())
+                .filter(it -> it.schema() == schema);
+    }
+
     Stream<StoredSchema> allSchemas() {
         return byId.values().stream();
     }
@@ -161,9 +168,10 @@ public final class RegistryState {
         StoredSchema schema = inContext(read.context(), read.id())
                 .filter(known -> known.content().equals(read.content()))
                 .orElse(read);
-        if (schema.addUses(1) == 1) {
+        if (schema.subjects().isEmpty()) {
             index(schema);
         }
+        schema.addUses(subject, 1);
         SubjectVersion replaced =
                 subjects.computeIfAbsent(subject, SubjectVersions::new).put(version, schema, deleted, timeMs);
         sizeBytes.addAndGet(ENTRY_BYTES + subject.length());
@@ -210,7 +218,8 @@ public final class RegistryState {
     private void release(SubjectVersion version) {
         StoredSchema schema = version.schema();
         sizeBytes.addAndGet(-(ENTRY_BYTES + version.subject().length()));
-        if (schema.addUses(-1) == 0) {
+        schema.addUses(version.subject(), -1);
+        if (schema.subjects().isEmpty()) {
             byId.remove(new Id(schema.context(), schema.id()), schema);
             schema.guids()
                     .forEach(guid -> byGuid.computeIfPresent(guid, (any, known) -> {

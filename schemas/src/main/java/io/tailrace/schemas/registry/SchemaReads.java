@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -42,8 +41,8 @@ final class SchemaReads {
     private static Stream<SubjectVersion> uses(RegistryCall call) {
         StoredSchema schema = byId(call);
         return call.state()
-                .allVersions()
-                .filter(it -> it.schema() == schema && SubjectReads.isListed(call, it))
+                .versionsWith(schema)
+                .filter(it -> SubjectReads.isListed(call, it))
                 .sorted(SubjectReads.IN_ORDER);
     }
 
@@ -67,7 +66,7 @@ final class SchemaReads {
         if (found.isEmpty()) {
             throw notFound(call);
         }
-        requireReadable(call, it -> found.contains(it.schema()));
+        requireReadable(call, found);
         return found;
     }
 
@@ -77,17 +76,17 @@ final class SchemaReads {
         StoredSchema schema = RegistryCall.number(call.places().get(0))
                 .flatMap(id -> call.state().byId(call.state().resolve(subject), id))
                 .orElseThrow(() -> notFound(call));
-        requireReadable(call, it -> it.schema() == schema);
+        requireReadable(call, List.of(schema));
         return schema;
     }
 
-    private static void requireReadable(RegistryCall call, Predicate<SubjectVersion> hasIt) {
-        if (call.state().allVersions().anyMatch(it -> hasIt.test(it) && call.sees(it.subject()))
-                || call.isReferenced(hasIt)) {
+    private static void requireReadable(RegistryCall call, List<StoredSchema> schemas) {
+        if (schemas.stream().flatMap(call.state()::versionsWith).anyMatch(it -> call.sees(it.subject()))
+                || call.isReferenced(it -> schemas.contains(it.schema()))) {
             return;
         }
         SubjectVersion hidden =
-                call.state().allVersions().filter(hasIt).findFirst().orElseThrow(() -> notFound(call));
+                schemas.stream().flatMap(call.state()::versionsWith).findFirst().orElseThrow(() -> notFound(call));
         // The denial is audited with the topic's name, but the error must not reveal that name to the client.
         if (!call.rights().may(RegistryRights.Operation.DESCRIBE, SubjectName.topicOf(hidden.subject()))) {
             throw RegistryError.FORBIDDEN.because("Reading schema "

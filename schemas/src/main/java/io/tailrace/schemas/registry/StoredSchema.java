@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas.registry;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import java.util.Map;
 import io.tailrace.schemas.SchemaReference;
 import io.tailrace.schemas.SchemaType;
 import java.util.LinkedHashSet;
@@ -16,8 +19,8 @@ public final class StoredSchema {
     private final boolean countsMapEntries;
     private final SchemaContent content;
 
-    /** The number of subject versions that have this schema. Only the thread that changes the state uses it. */
-    private int uses;
+    /** For each subject, the number of its versions that have this schema. */
+    private final Map<String, Integer> uses = new ConcurrentHashMap<>(1);
 
     /** The cached hash of the content's Protobuf fields; 0 until its first use. */
     private volatile int fingerprint;
@@ -88,10 +91,14 @@ public final class StoredSchema {
         return content;
     }
 
-    /** Changes the count of versions that have this schema, and returns it. */
-    int addUses(int change) {
-        uses += change;
-        return uses;
+    /** Changes the count of a subject's versions that have this schema. */
+    void addUses(String subject, int change) {
+        uses.merge(subject, change, (count, added) -> count + added == 0 ? null : count + added);
+    }
+
+    /** Returns a live view of the subjects that have this schema. */
+    Set<String> subjects() {
+        return uses.keySet();
     }
 
     @Override

@@ -132,6 +132,21 @@ final class DataContractTest {
     }
 
     @Test
+    void aSchemaKnowsItsSubjectsThroughDeletionsAndARestart() {
+        int id = registry.register("a", V1);
+        registry.register("b", V1);
+        registry.register("c", V2);
+        assertThat(registry.send("GET /schemas/ids/" + id + "/subjects")).isEqualTo("[\"a\",\"b\"]");
+
+        registry.send("DELETE /subjects/a");
+        registry.send("DELETE /subjects/a?permanent=true");
+        assertThat(registry.send("GET /schemas/ids/" + id + "/subjects?deleted=true"))
+                .isEqualTo("[\"b\"]");
+        registry.compactAndRestart();
+        assertThat(registry.send("GET /schemas/ids/" + id + "/subjects")).isEqualTo("[\"b\"]");
+    }
+
+    @Test
     void anAliasGrantsNoRights() {
         RegistryRights onlyMine = new RegistryRights() {
             @Override
