@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas.registry;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
-import java.util.Map;
 import io.tailrace.schemas.SchemaReference;
 import io.tailrace.schemas.SchemaType;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** A schema with its id. A node has one instance for each id of a context, so instances serve as keys of caches. */
 public final class StoredSchema {

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.gateway;
 
-import io.tailrace.broker.ClusterProcesses.Place;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.ClusterProcesses.Place;
 import io.tailrace.broker.StockClients;
 import io.tailrace.client.Schedules;
 import io.tailrace.support.Eventually;
 import io.tailrace.support.FreePorts;
 import io.tailrace.support.Http;
 import io.tailrace.support.TestOptions;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

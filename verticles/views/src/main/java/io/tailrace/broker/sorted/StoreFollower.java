@@ -423,7 +423,8 @@ final class StoreFollower {
         // A burst of writes must not make the controller give up a leader's store for one that is far from built.
         boolean isCaughtUp = log.stableEnd() - cursor.offset() <= MAX_READY_LAG_OFFSETS || (isReady && isLeader);
         hasCaughtUp = hasCaughtUp || isCaughtUp;
-        // A planned change of leader begins as soon as the store is ready, and would stop its readers for the rest of the build.
+        // A planned change of leader begins as soon as the store is ready, and would stop its readers for the rest of
+        // the build.
         // A cold store is right but slow. Both delay that change once, and never make a ready store unready.
         boolean isFast = isReady || isLeader || (isAtEnd && target.isWarm());
         setReady(isCaughtUp && isFast && isInSync(topic) && builtFrom == 0);
