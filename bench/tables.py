@@ -185,7 +185,7 @@ LATENCY = {
 }
 
 SECTIONS = {
-    'features': Section(400, [FEATURES], features_table),
+    'features': Section(1000, [FEATURES], features_table),
     'browsers': Section(800, [
         f'{ALL_PUSH} --only broadcast --broadcasts 3 --warm 4 --settle 20 --rounds 6',
         f'{ALL_PUSH} --only keyed --rate 2500 --warm 10 --settle 40 --rounds 6',
