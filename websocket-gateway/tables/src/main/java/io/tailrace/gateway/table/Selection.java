@@ -243,10 +243,13 @@ final class Selection implements Matches.Listener {
     private @Nullable TablePage writeKeys(PageReader.Request asked, boolean hasFetched) {
         Cursor.Round round = round(asked.cursor());
         Writer page = new Writer(asked, round == null && snapshot(asked.cursor()) == null);
-        return page.end(round, offerKeys(asked.cursor(), page::take), hasFetched);
+        return page.end(round, offerKeys(asked.cursor(), page::take).get(), hasFetched);
     }
 
-    /** It also names the rows that are at hand, because they may be gone when the others arrive. */
+    /**
+     * It also names the rows that are at hand, because they may be gone when the others arrive. It runs when the look-up has its turn,
+     * and again for each retry, so the matches need not have settled.
+     */
     private List<byte[]> neededRows(PageReader.Request asked) {
         List<byte[]> keys = new ArrayList<>();
         if (!needsScan(asked.cursor())) {
@@ -256,24 +259,24 @@ final class Selection implements Matches.Listener {
         return keys;
     }
 
-    /** Offers the keys that follow a cursor until one is refused, and returns the cursor after the others. */
-    private Cursor offerKeys(Cursor cursor, Predicate<byte[]> taker) {
+    /** Offers the keys that follow a cursor until one is refused, and returns the cursor after the others. That needs settled matches. */
+    private Supplier<Cursor> offerKeys(Cursor cursor, Predicate<byte[]> taker) {
         Cursor.Round round = round(cursor);
         return round == null ? offerWindow(snapshot(cursor), taker) : offerChanges(round, taker);
     }
 
-    private Cursor offerChanges(Cursor.Round from, Predicate<byte[]> taker) {
+    private Supplier<Cursor> offerChanges(Cursor.Round from, Predicate<byte[]> taker) {
         long end = from.isFinished() ? changes.beginRound() : from.end();
         for (Changes.Change change : changes.between(from.at(), end)) {
             boolean isFirstInRound = change.previous() <= from.since();
             if (isFirstInRound && !taker.test(Utils.toArray(change.key()))) {
-                return new Cursor.Round(id, from.since(), change.number() - 1, end, statusAt(from.since()), null);
+                return () -> new Cursor.Round(id, from.since(), change.number() - 1, end, statusAt(from.since()), null);
             }
         }
-        return finished(end);
+        return () -> finished(end);
     }
 
-    private Cursor offerWindow(Cursor.@Nullable Snapshot from, Predicate<byte[]> taker) {
+    private Supplier<Cursor> offerWindow(Cursor.@Nullable Snapshot from, Predicate<byte[]> taker) {
         long since = from == null ? matches.beginSnapshot() : from.since();
         ByteBuffer last = from == null ? null : from.afterKey();
         Window window = matches.window;
@@ -281,13 +284,14 @@ final class Selection implements Matches.Listener {
             for (byte[] key : window.keysAfter(last == null ? null : Utils.toArray(last))) {
                 if (window.shown(key) != null) {
                     if (!taker.test(key)) {
-                        return new Cursor.Snapshot(id, since, last, null);
+                        Cursor next = new Cursor.Snapshot(id, since, last, null);
+                        return () -> next;
                     }
                     last = ByteBuffer.wrap(key);
                 }
             }
         }
-        return finished(since);
+        return () -> finished(since);
     }
 
     void onSent(Rank rank) {

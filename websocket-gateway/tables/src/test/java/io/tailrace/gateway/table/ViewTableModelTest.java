@@ -142,6 +142,12 @@ final class ViewTableModelTest {
         assertThat(resumptions).isGreaterThanOrEqualTo(TestOptions.seedCount(36) / 10);
     }
 
+    /** With this seed, a look-up of rows is retried while a window has lost all its shown rows, and has not settled. */
+    @Test
+    void aLookUpIsRetriedWhileTheWindowIsUnsettled() {
+        run(ModelView.Source.STORE, 2_701_472, true);
+    }
+
     @Test
     void eachReaderGetsAndCountsARowOnceWhileItsPartiesChange() {
         TestOptions.seeds(24).forEach(seed -> {
