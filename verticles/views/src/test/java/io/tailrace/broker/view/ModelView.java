@@ -63,6 +63,7 @@ final class ModelView {
     private MapStore store = new MapStore();
     private Deriver machine;
     private long end;
+    private long fillReads;
 
     ModelView(int partitions) {
         IntStream.range(0, partitions).forEach(it -> source.add(new TreeMap<>()));
@@ -163,7 +164,11 @@ final class ModelView {
             machine = new Deriver("view", viewId, definition(), store.snapshot(), batchBytes);
         }
         machine.configure(definition(), new Deriver.Source(sourceId, source.size(), tombstonesMs, isImported));
-        machine.reads(budgetBytes, nowMs).forEach(read -> machine.onRead(read, answer(read), nowMs, nowMs));
+        machine.reads(budgetBytes, nowMs).forEach(read -> {
+            SourceRead.Result result = answer(read);
+            fillReads += read.isOfFill() && result instanceof SourceRead.Changes ? 1 : 0;
+            machine.onRead(read, result, nowMs, nowMs);
+        });
         machine.settle(nowMs, nowMs);
         List<ViewRecord> batch = machine.derive(store.snapshot(), nowMs);
         if (isBatchLost) {
@@ -215,12 +220,12 @@ final class ModelView {
                 new SharedReads.Found(read.from().cursor().onResult(result), copy, nowMs, () -> {}), this::decoder);
     }
 
-    /** Runs until nothing has been written for longer than any of the machine's waits. */
+    /** Runs until nothing has been written, and no fill has read, for longer than any of the machine's waits. */
     ModelView run() {
         for (int idle = 0; idle < 20; idle++) {
-            long before = end;
+            long before = end + fillReads;
             step(false);
-            idle = end == before ? idle : 0;
+            idle = end + fillReads == before ? idle : 0;
         }
         return this;
     }
