@@ -388,7 +388,7 @@ final class Deriver {
             drain(partitions.get((firstPartition + i) % partitions.size()), batch, nowMs);
         }
         hasMoreWork = batch.isFull();
-        if (fillReader.isWhole()) {
+        if (fillReader.isReady(partitions)) {
             batch.fill(() -> fillReader.next(partitions.size()));
         }
     }
@@ -419,7 +419,7 @@ final class Deriver {
 
     /** Returns true if {@link #derive} has stopped at its limit, although its batch may be empty. */
     boolean hasMoreWork() {
-        return hasMoreWork || (source != null && fillReader.isWhole());
+        return hasMoreWork || (source != null && fillReader.isReady(partitions));
     }
 
     private void drain(SourcePartition partition, ViewBatch batch, long nowMs) {

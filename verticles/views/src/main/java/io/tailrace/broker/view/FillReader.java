@@ -32,6 +32,13 @@ final class FillReader {
     private long from = -1;
 
     private long until;
+
+    /**
+     * The view must reach this offset before the window is used. Compaction between two reads can remove a row's record, although the window
+     * already has an older one with the same stamp. The record that has caused this lies before the offset, and replaces the row.
+     */
+    private long awaitedOffset;
+
     private long span = FIRST_SPAN;
     private long logStart;
     private long windowBytes;
@@ -89,6 +96,7 @@ final class FillReader {
 
     private void startAt(long offset) {
         from = Math.min(offset, until);
+        awaitedOffset = 0;
         cursor.moveTo(from, -1);
     }
 
@@ -114,6 +122,9 @@ final class FillReader {
         failure = "";
         cursor.resetBackoff();
         cursor.moveTo(found.nextOffset(), -1);
+        if (found.hasGap() && !window.isEmpty()) {
+            awaitedOffset = found.log().stableEnd();
+        }
         for (Change change : found.changes()) {
             if (change.offset() < until) {
                 window.add(change);
@@ -131,8 +142,16 @@ final class FillReader {
         }
     }
 
-    /** Returns true if a window has been read to its end, so that {@link #next} has work. */
-    boolean isWhole() {
+    /** Returns true if {@link #next} has work. */
+    boolean isReady(List<SourcePartition> partitions) {
+        if (!isWhole()) {
+            return false;
+        }
+        SourcePartition source = partitions.get(fill.partition());
+        return source.place().offset() >= awaitedOffset || source.isIdle();
+    }
+
+    private boolean isWhole() {
         return from >= 0 && cursor.offset() >= until;
     }
 

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -235,7 +236,8 @@ class FillTest {
     /** Two columns are added while rows change, partitions lag, the source is compacted, batches are lost, and leaders change. */
     @Test
     void aViewShowsOnlyVersionsThatItsTableHasHadAndEndsWithAllColumns() {
-        TestOptions.seeds(80).forEach(seed -> {
+        // With the first seed, compaction removes a row's record between two reads of a window.
+        LongStream.concat(LongStream.of(2_701_925), TestOptions.seeds(80)).forEach(seed -> {
             Random random = new Random(seed);
             view = new ModelView(1 + random.nextInt(3));
             view.batchBytes = 1 << random.nextInt(6, 13);
