@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends the answers of a share group's member.
 
-/** The node takes ten times as many in a frame. */
+/** The maximum number of offsets in one frame. The node's limit is 10,000. */
 const MAX_OFFSETS = 1_000;
 
 /** @typedef {{ offset: number, resolve: (result: Promise<void>) => void }} Answer */

@@ -80,7 +80,7 @@ export class Share extends Reader {
     }
   }
 
-  /** While records are queued, it waits for half of the window, because each grant makes the node fetch. */
+  /** Returns credit to the node. Each grant causes a fetch, so it is deferred until half of the window is used or the queue is empty. */
   #grant() {
     if (this.#queue.length > 0 && 2 * this.#owed.records < this.#window.records && 2 * this.#owed.bytes < this.#window.bytes) return;
     if (this.#owed.records > 0 && !this.#isLeaving) this.#link.send({ type: 'credit', id: this.id, ...this.#owed });

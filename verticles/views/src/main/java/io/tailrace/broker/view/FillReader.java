@@ -34,8 +34,9 @@ final class FillReader {
     private long until;
 
     /**
-     * The view must reach this offset before the window is used. Compaction between two reads can remove a row's record, although the window
-     * already has an older one with the same stamp. The record that has caused this lies before the offset, and replaces the row.
+     * The source offset that the view must reach before the window is used. Between two reads, compaction can remove a row's current record,
+     * while the window holds an older one with the same stamp. The newer record that caused the removal lies below this offset, so the
+     * view replaces the row before the older record could fill it.
      */
     private long awaitedOffset;
 
@@ -142,7 +143,7 @@ final class FillReader {
         }
     }
 
-    /** Returns true if {@link #next} has work. */
+    /** Returns true if the window is completely read, and the view has reached {@link #awaitedOffset} or the end of the source. */
     boolean isReady(List<SourcePartition> partitions) {
         if (!isWhole()) {
             return false;

@@ -57,7 +57,10 @@ final class ShareLine {
     private Uuid topic = Uuid.ZERO_UUID;
     private List<Said> said = new ArrayList<>();
 
-    /** One expired lock makes the node refuse all answers for its partition. These are the halves of such requests. */
+    /**
+     * Acknowledgements to retry. One expired lock makes the leader reject all acknowledgements of its partition, so a rejected group is
+     * split in halves until that one is isolated.
+     */
     private final Deque<List<Said>> refused = new ArrayDeque<>();
 
     private Fetched undelivered = Fetched.NONE;

@@ -259,7 +259,10 @@ final class Selection implements Matches.Listener {
         return keys;
     }
 
-    /** Offers the keys that follow a cursor until one is refused, and returns the cursor after the others. That needs settled matches. */
+    /**
+     * Offers the keys that follow a cursor until one is refused. Returns a supplier of the cursor after the accepted keys, which may be
+     * called only while the matches are settled.
+     */
     private Supplier<Cursor> offerKeys(Cursor cursor, Predicate<byte[]> taker) {
         Cursor.Round round = round(cursor);
         return round == null ? offerWindow(snapshot(cursor), taker) : offerChanges(round, taker);

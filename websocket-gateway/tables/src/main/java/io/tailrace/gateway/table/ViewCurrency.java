@@ -2,10 +2,10 @@
 package io.tailrace.gateway.table;
 
 /**
- * Decides from the answers of a view's leaders from which offset on the view is up to date with its source.
+ * Tracks the first offset at which a view is known to be up to date with its source, from the responses of its leader.
  *
- * <p>A new leader knows nothing until it has read the source once, so its first answers say that the view is not current. They count
- * as no answer, for as long as a table also stays complete without one.
+ * <p>A new leader reports "not current" until it has read the source once. Such responses are ignored for {@link LagWatch#MAX_LAG_MS}
+ * after the last confirmation, which is also how long a table tolerates a silent leader.
  */
 final class ViewCurrency {
 
@@ -17,7 +17,7 @@ final class ViewCurrency {
 
     /**
      * @param logEnd the end of the view's log after the answer
-     * @param leaderEpoch the view's when the check began, at {@code askedMs}
+     * @param leaderEpoch the view's leader epoch at {@code askedMs}, when the check began
      */
     void onCurrent(long logEnd, int leaderEpoch, long askedMs) {
         currentFrom = Math.min(currentFrom, logEnd);
@@ -25,7 +25,7 @@ final class ViewCurrency {
         confirmedMs = askedMs;
     }
 
-    /** @param leaderEpoch the view's now */
+    /** @param leaderEpoch the view's current leader epoch */
     void onNotCurrent(int leaderEpoch, long nowMs) {
         if (leaderEpoch == confirmedEpoch || nowMs - confirmedMs > LagWatch.MAX_LAG_MS) {
             currentFrom = NEVER;
