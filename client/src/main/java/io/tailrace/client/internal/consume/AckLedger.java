@@ -51,6 +51,9 @@ public final class AckLedger implements Claim {
     /** What earlier owners have finished. It is null if commits store only the position. */
     private @Nullable FinishedOffsets inherited;
 
+    /** The offset after the last record that was left out as finished. It outlasts {@link #inherited}, which a newer record voids. */
+    private long skippedEnd;
+
     private int maxEpoch = -1;
     private long maxTimestamp = -1;
     private long acknowledgements;
@@ -108,6 +111,7 @@ public final class AckLedger implements Claim {
             }
             if (inherited != null && inherited.contains(record.offset())) {
                 next = record.offset() + 1;
+                skippedEnd = next;
             } else {
                 delivered(record.offset());
                 unfinished.add(record);
@@ -348,7 +352,7 @@ public final class AckLedger implements Claim {
 
     /** Returns what to commit now, with metadata of at most this length. */
     synchronized Commit toCommit(int maxChars) {
-        long end = inherited == null ? 0 : Math.max(acknowledgedEnd, inherited.end());
+        long end = inherited == null ? 0 : Math.max(Math.max(acknowledgedEnd, skippedEnd), inherited.end());
         if (inherited == null || end <= position()) {
             return new Commit(position(), "", acknowledgements);
         }

@@ -31,11 +31,15 @@ class FinishedOffsetsTest {
     }
 
     private static List<Long> deliver(AckLedger ledger, long end, int epoch, long timestamp) {
+        return deliver(ledger, ledger.position(), end, epoch, timestamp);
+    }
+
+    private static List<Long> deliver(AckLedger ledger, long start, long end, int epoch, long timestamp) {
         List<org.apache.kafka.common.record.internal.Record> records = new ArrayList<>();
         MemoryRecords.withRecords(
-                        ledger.position(),
+                        start,
                         Compression.NONE,
-                        LongStream.range(ledger.position(), end)
+                        LongStream.range(start, end)
                                 .mapToObj(offset -> new SimpleRecord(timestamp, new byte[0]))
                                 .toArray(SimpleRecord[]::new))
                 .records()
@@ -68,6 +72,18 @@ class FinishedOffsetsTest {
             }
             commit = ledger.toCommit(FinishedOffsets.MAX_CHARS);
         }
+    }
+
+    @Test
+    void newRecordsDoNotMakeAnOwnerForgetWhatEarlierOnesFinished() {
+        AckLedger ledger = owner(5, "tailrace:1:5:3:100:DQ==");
+        assertThat(deliver(ledger, 5, 9, 3, 100)).containsExactly(5L, 8L);
+        assertThat(deliver(ledger, 9, 10, 3, 101)).containsExactly(9L);
+
+        AckLedger.Commit commit = ledger.toCommit(FinishedOffsets.MAX_CHARS);
+
+        assertThat(deliver(owner(commit.offset(), commit.metadata()), 10, 3, 101))
+                .containsExactly(5L, 8L, 9L);
     }
 
     @Test
