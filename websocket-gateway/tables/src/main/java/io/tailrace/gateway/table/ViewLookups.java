@@ -403,9 +403,9 @@ final class ViewLookups {
         this.memory = memory;
     }
 
-    /** Returns null if the result has none. A leader of 0.7.0 sends only a count. */
+    /** Returns null if the result has none, as when a column is unfilled. A leader of 0.7.0 sends only a count. */
     private static @Nullable Totals totalsOf(RowQuery query, RowQuery.Result result) {
-        if (result.totals().isEmpty() && query.kind() != RowQuery.Kind.COUNT) {
+        if (!result.unfilled().isEmpty() || (result.totals().isEmpty() && query.kind() != RowQuery.Kind.COUNT)) {
             return null;
         }
         Totals totals = new Totals(query.totals().orElse(Aggregates.NONE));

@@ -192,6 +192,7 @@ final class ViewTableModelTest {
                 new Query(prefixes("1/"), "{}", "-n", 5, false),
                 new Query(prefixes("1/"), "{},'or':[{'json':{'n':1}},{'json':{'s':'a'}}]", "", 0, true),
                 new Query(prefixes("1/"), "{}", "", 0, false, "", "n", false),
+                new Query(prefixes("1/"), "{}", "", 0, false, "", "", true),
                 new Query(prefixes("1/"), "{}", "", 5, false, "", "", true));
 
         for (Query query : naming) {
@@ -311,7 +312,10 @@ final class ViewTableModelTest {
                         view.selections().all().stream().limit(i / 20).forEach(it -> it.source.pause());
                     }
                 } else if (action < 57) {
-                    list.loadMore();
+                    // Each page has its own counts, so a long list would rightly be refused for lack of memory.
+                    if (!view.memory.areWindowsOverLimit()) {
+                        list.loadMore();
+                    }
                 } else if (action < 65) {
                     walk.proceed();
                 } else {
