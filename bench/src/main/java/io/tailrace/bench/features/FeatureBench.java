@@ -27,7 +27,13 @@ public final class FeatureBench {
      * @param rounds how often each input is measured. The report has the medians
      */
     public record Plan(
-            TailraceNode build, List<String> only, double scale, int rounds, long seed, LocalServer.Place place) {}
+            TailraceNode build, List<String> only, double scale, int rounds, long seed, LocalServer.Place place) {
+        public Plan {
+            if (rounds < 1) {
+                throw new IllegalArgumentException("--rounds must be at least 1, not " + rounds);
+            }
+        }
+    }
 
     private record Task(Job job, int size) {}
 

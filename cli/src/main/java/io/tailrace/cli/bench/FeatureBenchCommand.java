@@ -48,7 +48,7 @@ final class FeatureBenchCommand {
                             : TailraceNode.ours(),
                     call.items("--only"),
                     call.decimal("--scale", 1),
-                    Math.clamp(call.number("--rounds").orElse(3), 1, Integer.MAX_VALUE),
+                    call.number("--rounds").orElse(3),
                     call.number("--seed")
                             .orElseGet(() -> ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE)),
                     new LocalServer.Place(BenchCommand.dataParent(call), CoreSplit.of("all"), false));

@@ -104,5 +104,6 @@ class BenchIT {
     void explainsAnInvalidOption() throws Exception {
         assertThat(bench("--peer", "nowhere.jar")).startsWith("2: ").contains("there is no", "nowhere.jar");
         assertThat(bench("--only", "nothing")).startsWith("2: ").contains("no workload 'nothing'; there are start,");
+        assertThat(bench("features", "--rounds", "0")).startsWith("2: ").contains("--rounds must be at least 1");
     }
 }
