@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.slf4j.LoggerFactory;
 
 /** Creates the broker's Vert.x instance, either standalone or with a clustered event bus. */
 final class VertxSettings {
@@ -62,7 +63,13 @@ final class VertxSettings {
         return VertxBootstrap.create()
                 .options(options)
                 .transport(transport.orElseGet(AcceptingTransport::best).implementation())
+                .threadFactory(new ReportingThreadFactory(VertxSettings::logUnhandled))
                 .executorServiceFactory((factory, threads, maxThreads) -> Workers.fixed(maxThreads, factory));
+    }
+
+    /** It logs in Vert.x's name, so that the filter for late tasks of a stopping node applies. */
+    private static void logUnhandled(Throwable failure) {
+        LoggerFactory.getLogger(Future.class).error("Unhandled exception", failure);
     }
 
     /**

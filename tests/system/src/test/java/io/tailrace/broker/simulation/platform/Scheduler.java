@@ -3,6 +3,7 @@ package io.tailrace.broker.simulation.platform;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.impl.future.FutureBase;
 import io.vertx.core.internal.ContextInternal;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -70,6 +71,17 @@ public final class Scheduler implements AutoCloseable {
         seeds = new SplittableRandom(seed);
         noise = seeds.split();
         active = this;
+        FutureBase.exceptionHandler(Thread.currentThread(), this::onUnhandled);
+    }
+
+    /** Receives what Vert.x has caught from a task, or from the callback of a future. */
+    void onUnhandled(Throwable failure) {
+        SimThread thread = current();
+        if (thread == null) {
+            violation("uncaught exception", failure);
+        } else if (!thread.isHung()) {
+            violation("uncaught exception on node " + thread.process().host(), failure);
+        }
     }
 
     static Scheduler active() {
@@ -250,6 +262,7 @@ public final class Scheduler implements AutoCloseable {
     @Override
     public void close() {
         BlockingTasks.Task.abandonAll(this);
+        FutureBase.exceptionHandler(Thread.currentThread(), null);
         soon.clear();
         later.clear();
         identities.clear();

@@ -38,12 +38,7 @@ public final class SimVertx {
                 .init()
                 .vertx();
         vertx.blockedThreadChecker().close();
-        Scheduler scheduler = process.scheduler();
-        vertx.exceptionHandler(e -> {
-            if (scheduler.current() == null || !scheduler.current().isHung()) {
-                scheduler.violation("uncaught exception on node " + process.host(), e);
-            }
-        });
+        vertx.exceptionHandler(process.scheduler()::onUnhandled);
         return vertx;
     }
 }
