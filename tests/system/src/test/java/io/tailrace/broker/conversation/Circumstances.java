@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.conversation;
 
+import io.tailrace.protocol.record.BatchLayout;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ final class Circumstances {
     static final String WITH_ANOTHER_TOPOLOGY = " with another topology";
     static final String WITH_A_MADE_UP_EPOCH = " with a made-up epoch";
     static final String WITH_A_NEGATIVE_LIMIT = " with a negative limit on which Kafka fails";
+    static final String WITH_ROOM_FOR_ONE_BATCH = " with room for one batch of several partitions";
     static final String WITHOUT_EFFECT = " for a rule or quota without effect";
 
     private Circumstances() {}
@@ -58,6 +60,7 @@ final class Circumstances {
                         changesTheTopology(before, asked) ? WITH_ANOTHER_TOPOLOGY : "",
                         acknowledgesWithoutALock(before, answers, asked) ? WITHOUT_A_LOCK : "",
                         failsOnANegativeLimit(asked, answers.get(at)) ? WITH_A_NEGATIVE_LIMIT : "",
+                        hasRoomForOneOfSeveralBatches(asked, answers.get(at)) ? WITH_ROOM_FOR_ONE_BATCH : "",
                         listsOnlyLaterAborts(answers.get(at)) ? BEYOND_THE_RECORDS : "")
                 .filter(it -> !it.isEmpty())
                 .toList();
@@ -77,6 +80,16 @@ final class Circumstances {
                 && limit < 0
                 && elements(answer, "partitions")
                         .anyMatch(it -> number(it, "error_code") == Errors.UNKNOWN_SERVER_ERROR.code());
+    }
+
+    /** The answer in a session may omit the other partitions that have records. */
+    private static boolean hasRoomForOneOfSeveralBatches(Map<String, Object> asked, Map<String, Object> answer) {
+        long withRecords = elements(answer, "partitions")
+                .filter(it -> isPositive(it.get("high_watermark")))
+                .count();
+        return asked.get("max_bytes") instanceof Integer limit
+                && limit < BatchLayout.HEADER_BYTES
+                && withRecords >= (isPositive(asked.get("session_epoch")) ? 1 : 2);
     }
 
     private static boolean endsInTheSecondProtocol(Step step) {

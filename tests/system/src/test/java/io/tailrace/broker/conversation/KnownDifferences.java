@@ -19,6 +19,7 @@ import static io.tailrace.broker.conversation.Circumstances.WITHOUT_EFFECT;
 import static io.tailrace.broker.conversation.Circumstances.WITH_ANOTHER_TOPOLOGY;
 import static io.tailrace.broker.conversation.Circumstances.WITH_A_MADE_UP_EPOCH;
 import static io.tailrace.broker.conversation.Circumstances.WITH_A_NEGATIVE_LIMIT;
+import static io.tailrace.broker.conversation.Circumstances.WITH_ROOM_FOR_ONE_BATCH;
 
 import java.util.List;
 import java.util.Map;
@@ -72,6 +73,11 @@ final class KnownDifferences {
                             "FETCH responses\\[].*" + WITH_A_NEGATIVE_LIMIT,
                             "Kafka fails the first partition of such a fetch, lists it in a session, and gives the"
                                     + " first batch to the next one.")
+                    .seldomSeen(),
+            trace(
+                            "FETCH responses\\[](\\.partitions\\[](\\.records\\[])?)?: .*" + WITH_ROOM_FOR_ONE_BATCH,
+                            "Shards read in parallel, so the fastest one uses up max.bytes. Kafka fills the partitions in"
+                                    + " the order of the request.")
                     .seldomSeen(),
             trace(
                             "(JOIN_GROUP|SYNC_GROUP|HEARTBEAT|LEAVE_GROUP|DESCRIBE_GROUPS|OFFSET_COMMIT|(CONSUMER_GROUP_DESCRIBE|DELETE_GROUPS) \\S+error_code: (0 / 69|69 / 0)) ?.*"

@@ -80,7 +80,26 @@ final class PlainForm {
         step = stepNumber;
         api = answered;
         namesOfStep = 0;
-        return struct(answer);
+        return struct(answered == ApiKeys.FETCH ? withEachTopicOnce(answer) : answer);
+    }
+
+    /** Both brokers group only neighbouring partitions of a fetch by their topic, and a session may have them in any order. */
+    private static Map<String, Object> withEachTopicOnce(Map<String, Object> answer) {
+        if (!(answer.get("responses") instanceof List<?> responses)) {
+            return answer;
+        }
+        Map<String, Map<Object, Object>> topics = new LinkedHashMap<>();
+        for (Object response : responses) {
+            topics.merge(AnswerComparison.name(response), new LinkedHashMap<>((Map<?, ?>) response), (first, next) -> {
+                List<Object> partitions = new ArrayList<>((List<?>) first.get("partitions"));
+                partitions.addAll((List<?>) next.get("partitions"));
+                first.put("partitions", partitions);
+                return first;
+            });
+        }
+        Map<String, Object> merged = new LinkedHashMap<>(answer);
+        merged.put("responses", List.copyOf(topics.values()));
+        return merged;
     }
 
     private Map<String, Object> struct(Map<?, ?> told) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +31,20 @@ final class PlainFormTest {
         assertThat(plain(5, "leader", "c7-u" + MEMBER + 2, "member_id", "c7-u" + MEMBER + 3))
                 .containsEntry("leader", "~u-id3.2")
                 .containsEntry("member_id", "~u-id5.1");
+    }
+
+    @Test
+    void aFetchListsEachTopicOnce() {
+        List<Object> responses = List.of(fetched("c7-b", 1), fetched("c7-a", 0), fetched("c7-b", 0));
+
+        assertThat(form.of(1, ApiKeys.FETCH, Map.of("responses", responses)))
+                .containsEntry("responses", List.of(fetched("~a", 0), fetched("~b", 0, 1)));
+    }
+
+    private static Object fetched(String topic, Integer... partitions) {
+        List<?> elements =
+                Stream.of(partitions).map(it -> Map.of("partition_index", it)).toList();
+        return Map.of("topic", topic, "partitions", elements);
     }
 
     @Test

@@ -44,6 +44,9 @@ final class RareConversations {
     /** Kafka hashes random member ids, and picks our leader about every second time. All repeats agree once in four million runs. */
     private static final int LEADER_REPEATS = 24;
 
+    /** The shard that is asked first usually wins a race, but need not. */
+    private static final int RACE_REPEATS = 24;
+
     private static final String MEMBER = "AAAAAAAAAAAAAAAAAAAAAQ";
     private static final int ACCEPT = 1;
     private static final int RELEASE = 2;
@@ -88,6 +91,7 @@ final class RareConversations {
                 RareConversations::releasedRecords,
                 RareConversations::unknownEndpoints));
         subjects.addAll(Collections.nCopies(LEADER_REPEATS, RareConversations::leaderLeaves));
+        subjects.addAll(Collections.nCopies(RACE_REPEATS, RareConversations::shardsRaceForOneBatch));
         List<Conversation> all = new ArrayList<>();
         subjects.forEach(it -> all.add(write(FIRST_NUMBER + 1 + all.size(), versions, it)));
         return all;
@@ -142,6 +146,15 @@ final class RareConversations {
 
     private static Learned memberOn(int connection) {
         return new Learned(connection + ".member_id", "");
+    }
+
+    /** The first partition is empty. So its shard is asked first, and has only records that Kafka would read later. */
+    private static void shardsRaceForOneBatch(Talk talk) {
+        createTopics(talk);
+        talk.askIn(PRODUCE, 9, "index", 1);
+        talk.askIn(PRODUCE, 9, "name", "~b", "index", 0);
+        talk.askIn(PRODUCE, 9, "name", "~b", "index", 1);
+        talk.askIn(FETCH, 12, "max_bytes", 1, "topics", List.of("~a", "~b"), "partitions", List.of(0, 1));
     }
 
     private static void deletedTopicInASession(Talk talk) {
