@@ -292,7 +292,9 @@ final class FaultInjector {
         List<Integer> nodes =
                 new ArrayList<>(cluster.hosts().stream().map(Host::id).toList());
         Collections.shuffle(nodes, random);
-        operator.reassign(partition, nodes.subList(0, random.nextInt(3) == 0 ? 2 : 3));
+        // By default two replicas commit on one disk, and a topic that the nodes create may have the default.
+        boolean mayHaveTwo = cluster.plan.minInSync() == 1 || topic.configs().containsKey("min.insync.replicas");
+        operator.reassign(partition, nodes.subList(0, random.nextInt(3) == 0 && mayHaveTwo ? 2 : 3));
         return random.nextInt(3) == 0
                 ? after(durationMs / 20, () -> operator.reassign(partition, null))
                 : after(durationMs, operator::electPreferredLeaders);

@@ -118,6 +118,12 @@ final class Oracle {
         damagedHosts.add(host.id());
     }
 
+    /** Returns true if damage has given the caller's last batch an epoch that no leader has had. The CRC does not cover that field. */
+    boolean hasDamagedEpoch(PartitionLog log) {
+        return damagedHosts.contains(caller().host())
+                && log.latestEpoch() > image(log.topicPartition()).leaderEpoch();
+    }
+
     void onRemovedDirectory(Host host, String name) {
         partitions.forEach((key, partition) -> {
             if (key.toString().equals(name)) {

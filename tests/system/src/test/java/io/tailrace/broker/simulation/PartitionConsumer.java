@@ -107,7 +107,8 @@ final class PartitionConsumer {
         if (fetched.errorCode() != 0) {
             return false;
         }
-        highWatermark = fetched.highWatermark();
+        // A response without an error may still say that the end is unknown.
+        highWatermark = fetched.highWatermark() < 0 ? Long.MAX_VALUE : fetched.highWatermark();
         Deque<AbortedTransaction> aborted = new ArrayDeque<>(fetched.abortedTransactions());
         Set<Long> abortedProducers = new HashSet<>();
         List<Record> seen = new ArrayList<>();

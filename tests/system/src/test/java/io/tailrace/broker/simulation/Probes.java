@@ -74,11 +74,12 @@ public final class Probes {
         return endOffset;
     }
 
-    /** No leader of a run may lack committed records. After an unclean election, a replica cannot know that. */
+    /** No leader of a run may lack committed records. After an unclean election, or with a damaged epoch, a replica cannot know that. */
     @Replaces(value = PartitionLog.class, in = "SetAsideCopies")
     public static SetAsideWriter beginSetAside(PartitionLog log, long offset) {
         oracle.require(
-                cluster.imageOf(log.topicPartition()).unclean() && offset >= log.committedOffset(),
+                (cluster.imageOf(log.topicPartition()).unclean() && offset >= log.committedOffset())
+                        || oracle.hasDamagedEpoch(log),
                 () -> "LOST_COMMIT: " + log + " is set aside from offset " + offset);
         return log.beginSetAside(offset);
     }
