@@ -57,6 +57,9 @@ final class ViewTableModelTest {
 
     private static final List<String> TENANTS = List.of("1/", "10/", "2/", "/");
 
+    /** More than the counts of one page can take. */
+    private static final int PAGE_BYTES = 4_000;
+
     /** @param earlierKeys those of the row's copies that precede this one */
     private record Row(String key, Integer n, String s, long offset, List<String> earlierKeys) {
         Row(String key, Integer n, String s, long offset) {
@@ -312,8 +315,8 @@ final class ViewTableModelTest {
                         view.selections().all().stream().limit(i / 20).forEach(it -> it.source.pause());
                     }
                 } else if (action < 57) {
-                    // Each page has its own counts, so a long list would rightly be refused for lack of memory.
-                    if (!view.memory.areWindowsOverLimit()) {
+                    // Each page has its own counts, which grow later. A longer list could rightly be refused.
+                    if (list.pages.size() < view.memory.maxWindowBytes / PAGE_BYTES) {
                         list.loadMore();
                     }
                 } else if (action < 65) {
