@@ -67,7 +67,7 @@ final class VertxSettings {
                 .executorServiceFactory((factory, threads, maxThreads) -> Workers.fixed(maxThreads, factory));
     }
 
-    /** It logs in Vert.x's name, so that the filter for late tasks of a stopping node applies. */
+    /** Uses a Vert.x logger, so that {@code LibraryChatter} hides the tasks that executors reject during shutdown. */
     private static void logUnhandled(Throwable failure) {
         LoggerFactory.getLogger(Future.class).error("Unhandled exception", failure);
     }

@@ -51,7 +51,10 @@ public final class AckLedger implements Claim {
     /** What earlier owners have finished. It is null if commits store only the position. */
     private @Nullable FinishedOffsets inherited;
 
-    /** The offset after the last record that was left out as finished. It outlasts {@link #inherited}, which a newer record voids. */
+    /**
+     * The offset after the last record that was skipped because an earlier owner had finished it. Commits must still list
+     * those records as finished after a newer record has invalidated {@link #inherited}.
+     */
     private long skippedEnd;
 
     private int maxEpoch = -1;

@@ -44,7 +44,7 @@ final class RareConversations {
     /** Kafka hashes random member ids, and picks our leader about every second time. All repeats agree once in four million runs. */
     private static final int LEADER_REPEATS = 24;
 
-    /** The shard that is asked first usually wins a race, but need not. */
+    /** The race between shards for max.bytes is repeated, because one run may happen to match Kafka's order. */
     private static final int RACE_REPEATS = 24;
 
     private static final String MEMBER = "AAAAAAAAAAAAAAAAAAAAAQ";

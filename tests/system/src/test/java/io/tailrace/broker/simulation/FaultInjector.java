@@ -292,7 +292,7 @@ final class FaultInjector {
         List<Integer> nodes =
                 new ArrayList<>(cluster.hosts().stream().map(Host::id).toList());
         Collections.shuffle(nodes, random);
-        // By default two replicas commit on one disk, and a topic that the nodes create may have the default.
+        // Without a configured min.insync.replicas, a partition with two replicas commits on one disk.
         boolean mayHaveTwo = cluster.plan.minInSync() == 1 || topic.configs().containsKey("min.insync.replicas");
         operator.reassign(partition, nodes.subList(0, random.nextInt(3) == 0 && mayHaveTwo ? 2 : 3));
         return random.nextInt(3) == 0

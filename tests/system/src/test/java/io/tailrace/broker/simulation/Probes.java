@@ -74,7 +74,10 @@ public final class Probes {
         return endOffset;
     }
 
-    /** No leader of a run may lack committed records. After an unclean election, or with a damaged epoch, a replica cannot know that. */
+    /**
+     * A follower sets records aside when it suspects that its leader lacks committed ones, which no run allows. The
+     * suspicion is legitimate only after an unclean election, or if the follower's last leader epoch is corrupt.
+     */
     @Replaces(value = PartitionLog.class, in = "SetAsideCopies")
     public static SetAsideWriter beginSetAside(PartitionLog log, long offset) {
         oracle.require(

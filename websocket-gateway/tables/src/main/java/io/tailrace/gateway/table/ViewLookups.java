@@ -403,7 +403,10 @@ final class ViewLookups {
         this.memory = memory;
     }
 
-    /** Returns null if the result has none, as when a column is unfilled. A leader of 0.7.0 sends only a count. */
+    /**
+     * Returns the totals of a result, or null if the leader has computed none. It computes none while a queried column is
+     * still being backfilled. A leader of 0.7.0 answers a COUNT query with only a row count, which is converted here.
+     */
     private static @Nullable Totals totalsOf(RowQuery query, RowQuery.Result result) {
         if (!result.unfilled().isEmpty() || (result.totals().isEmpty() && query.kind() != RowQuery.Kind.COUNT)) {
             return null;

@@ -57,7 +57,7 @@ final class ViewTableModelTest {
 
     private static final List<String> TENANTS = List.of("1/", "10/", "2/", "/");
 
-    /** More than the counts of one page can take. */
+    /** The memory allowed for each page of a list. A page with counts by a column takes about 3 kB. */
     private static final int PAGE_BYTES = 4_000;
 
     /** @param earlierKeys those of the row's copies that precede this one */
@@ -315,7 +315,7 @@ final class ViewTableModelTest {
                         view.selections().all().stream().limit(i / 20).forEach(it -> it.source.pause());
                     }
                 } else if (action < 57) {
-                    // Each page has its own counts, which grow later. A longer list could rightly be refused.
+                    // A longer list could exceed the node's memory for windows, and the node would refuse it.
                     if (list.pages.size() < view.memory.maxWindowBytes / PAGE_BYTES) {
                         list.loadMore();
                     }
