@@ -122,7 +122,7 @@ public final class RegistryState {
     }
 
     /** Returns the versions that have this schema, in no order. Its cost does not grow with the other subjects. */
-    Stream<SubjectVersion> versionsWith(StoredSchema schema) {
+    public Stream<SubjectVersion> versionsWith(StoredSchema schema) {
         return schema.subjects().stream()
                 .flatMap(subject -> versions(subject).stream())
                 .filter(it -> it.schema() == schema);

@@ -38,7 +38,7 @@ public interface SchemaLookup {
 
     /**
      * Returns the subjects that have this schema, also as a soft-deleted version, and their aliases. It scans all
-     * subjects, so callers should cache the result.
+     * aliases, so callers should cache the result.
      */
     List<String> subjectsOf(StoredSchema schema);
 

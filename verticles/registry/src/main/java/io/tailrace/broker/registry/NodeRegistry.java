@@ -180,10 +180,8 @@ public final class NodeRegistry implements SchemaRegistry {
     @Override
     public List<String> subjectsOf(StoredSchema schema) {
         RegistryState state = state();
-        Set<String> subjects = state.allVersions()
-                .filter(it -> it.schema() == schema)
-                .map(SubjectVersion::subject)
-                .collect(Collectors.toSet());
+        Set<String> subjects =
+                state.versionsWith(schema).map(SubjectVersion::subject).collect(Collectors.toSet());
         return state.withAliases(subjects).distinct().sorted().toList();
     }
 

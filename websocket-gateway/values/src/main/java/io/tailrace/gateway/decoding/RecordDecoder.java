@@ -152,16 +152,39 @@ public final class RecordDecoder {
             return mayBePlain ? null : failed(id, isSure ? unknown : Decoded.Part.UNAVAILABLE);
         }
         Resolved known = resolved.computeIfAbsent(schema, it -> resolve(subject, it));
-        return mayBePlain && !known.isOwn ? null : decode(schema, known, header, bytes);
+        if (known.isOwn || (known.isAllowed && !mayBePlain)) {
+            return decode(schema, known, header, bytes);
+        }
+        boolean isSure = confirmForeign(subject, schema, known);
+        if (mayBePlain) {
+            return null;
+        }
+        return isSure ? decode(schema, known, header, bytes) : failed(schema.id(), Decoded.Part.UNAVAILABLE);
+    }
+
+    /**
+     * As {@link RegistryLag#confirmUnknown}, for a schema that is in none of the topic's subjects on this node. Another
+     * node may just have added it to one, because a schema keeps its id in every subject.
+     */
+    private boolean confirmForeign(String subject, StoredSchema schema, Resolved known) {
+        // If the confirmation throws, the repeated work must look the schema up again.
+        resolved.remove(schema);
+        boolean isSure = schemas.lag().confirmUnknown(subject, schema.guid(), () -> subjectsOf(subject, schema).stream()
+                .anyMatch(schemas::owns));
+        resolved.put(schema, known);
+        return isSure;
     }
 
     private Optional<StoredSchema> find(String subject, @Nullable UUID guid, int id) {
         return guid == null ? registry.byId(subject, id) : registry.byGuid(guid);
     }
 
+    private List<String> subjectsOf(String subject, StoredSchema schema) {
+        return registry.belongsTo(subject, schema.guid()) ? List.of(subject) : registry.subjectsOf(schema);
+    }
+
     private Resolved resolve(String subject, StoredSchema schema) {
-        List<String> subjects =
-                registry.belongsTo(subject, schema.guid()) ? List.of(subject) : registry.subjectsOf(schema);
+        List<String> subjects = subjectsOf(subject, schema);
         boolean isOwn = subjects.stream().anyMatch(schemas::owns);
         if (subjects.stream().noneMatch(schemas::allows)) {
             return new Resolved(
