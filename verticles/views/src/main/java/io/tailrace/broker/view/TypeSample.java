@@ -5,6 +5,7 @@ import io.tailrace.gateway.value.TypeGuess;
 import io.tailrace.protocol.view.ColumnType;
 import io.tailrace.protocol.view.ColumnTypes;
 import io.tailrace.protocol.view.ViewDefinition;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -70,9 +71,22 @@ final class TypeSample {
     }
 
     List<String> warnings() {
-        return misfits.isEmpty()
-                ? List.of()
-                : List.of("some values do not fit " + String.join(", ", misfits)
-                        + ", so they will match no test but ne, and sort last");
+        List<String> warnings = new ArrayList<>();
+        if (!misfits.isEmpty()) {
+            warnings.add("some values do not fit " + String.join(", ", misfits)
+                    + ", so they will match no test but ne, and sort last");
+        }
+        view.columns().stream()
+                .filter(this::mayBeDecimal)
+                .forEach(column -> warnings.add("the schema declares " + column
+                        + " as a string, so \"10.5\" sorts before \"9.5\". If it is a number, pass --types " + column
+                        + ":numeric"));
+        return warnings;
+    }
+
+    private boolean mayBeDecimal(String column) {
+        return !view.types().containsKey(column)
+                && declared.getOrDefault(column, Map.of()).get(column) == ColumnType.TEXT
+                && guesses.getOrDefault(column, new TypeGuess()).looksLikeDecimals();
     }
 }

@@ -249,6 +249,19 @@ class SourceValuesTest {
     }
 
     @Test
+    void aDeclaredStringIsATextWhicheverRowsAreSampledAndThePreviewWarnsOfDecimals() {
+        columnV = "'type':'string'";
+        write("r", 1, "'v':'20'");
+        write("r", 2, "'v':'9.5'");
+        assertThat(view.preview(false).schemaTypes()).contains("v:text");
+        assertThat(view.preview(false).warnings()).singleElement().asString().contains("--types v:numeric");
+
+        write("r", 3, "'v':'09'");
+        assertThat(view.preview(false).schemaTypes()).contains("v:text");
+        assertThat(view.preview(false).warnings()).isEmpty();
+    }
+
+    @Test
     void thePreviewWarnsOfADefaultUntilItHasSeenThatNullIsKept() {
         columnV = "'type':'int32','default':7";
         write("r", 1, "'v':7");

@@ -90,8 +90,8 @@ public final class TypeGuess {
     }
 
     /**
-     * Returns the type for a column that a schema declares as a string. Schemas also use strings for decimals, timestamps and JSON,
-     * which the order of texts would not serve.
+     * Returns the type for a column that a schema declares as a string. Schemas also use strings for timestamps and JSON, which the
+     * order of texts would not serve. Digits stay a text, because no sample can tell prices from versions or codes.
      */
     public ColumnType forDeclaredText() {
         if (forms.equals(Set.of(ColumnType.JSON))) {
@@ -99,7 +99,12 @@ public final class TypeGuess {
         }
         boolean isTime = !forms.isEmpty()
                 && Set.of(ColumnType.TIMESTAMP, ColumnType.TIMESTAMPTZ).containsAll(forms);
-        return isTime || (hasOnlyDigits() && forms.contains(ColumnType.NUMERIC)) ? ColumnType.ANY : ColumnType.TEXT;
+        return isTime ? ColumnType.ANY : ColumnType.TEXT;
+    }
+
+    /** Returns true if all values are strings of digits, and some have a fraction. */
+    public boolean looksLikeDecimals() {
+        return hasOnlyDigits() && forms.contains(ColumnType.NUMERIC);
     }
 
     private boolean hasOnlyDigits() {

@@ -291,15 +291,15 @@ final class ColumnTypesTest {
                 .containsExactly("2027-01-05", "2027-01-05T09:30:00", "0000-00-00");
     }
 
-    /** Debezium writes a decimal without a scale in this way if it is told to use strings. */
+    /** The order of a column must not depend on the rows that its sample happens to have. */
     @Test
-    void aDeclaredStringWithWholeNumbersAndFractionsKeepsTheOrderOfNumbers() {
+    void aDeclaredStringOfDigitsIsAText() {
         TypeGuess guess = new TypeGuess();
         guess.add(json("'20'"));
         assertThat(guess.forDeclaredText()).isEqualTo(ColumnType.TEXT);
 
         guess.add(json("'9.5'"));
-        assertThat(guess.forDeclaredText()).isEqualTo(ColumnType.ANY);
+        assertThat(guess.forDeclaredText()).isEqualTo(ColumnType.TEXT);
     }
 
     @Test
