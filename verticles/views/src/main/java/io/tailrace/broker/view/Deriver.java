@@ -181,7 +181,8 @@ final class Deriver {
             addPartitions(from);
         } else if (result instanceof SourceRead.Changes it && !mayHaveMissed(partition, it, from, wallMs)) {
             boolean isCompacted = it.hasGap() && from.tombstonesMs.isPresent();
-            partition.onChanges(read, it, isCompacted ? Gap.foundIn(it.log(), from.isImported, wallMs) : null, nowMs);
+            partition.onChanges(
+                    read, it, isCompacted ? Gap.foundIn(it.log(), from.isImported, wallMs) : null, nowMs, wallMs);
         } else if (partition.head() != null) {
             partition.onFailure("", nowMs); // A halt reports the stored position, so the queue must drain first.
         } else if (result instanceof SourceRead.OutOfRange it) {

@@ -14,6 +14,12 @@ final class SourcePartition {
     /** How much later than a record one with the same timestamp may reach another partition. */
     private static final long REORDER_MS = 1_000;
 
+    /**
+     * How long after its timestamp a row with a new primary key waits for the deletion of its old key. That deletion was sent first,
+     * but its producer may still be retrying it. This is the default of {@code delivery.timeout.ms}.
+     */
+    static final long LATE_DELETION_MS = 120_000;
+
     private static final long HALT_RETRY_MS = 2_000;
     private static final int MIN_READ_BYTES = 16 << 10;
     private static final int MAX_READ_BYTES = 1 << 20;
@@ -22,7 +28,8 @@ final class SourcePartition {
     /** All records from before this time lie below this offset. */
     private record End(long offset, long atMs) {}
 
-    private record Queued(Change change, long readMs) {}
+    /** @param dueMs when the earlier records of other partitions are taken to have arrived */
+    private record Queued(Change change, long readMs, long dueMs) {}
 
     final int index;
 
@@ -156,7 +163,7 @@ final class SourcePartition {
     }
 
     /** @param gap null unless compaction has removed records from the range of this read */
-    void onChanges(SourceRead read, SourceRead.Changes found, @Nullable Gap gap, long nowMs) {
+    void onChanges(SourceRead read, SourceRead.Changes found, @Nullable Gap gap, long nowMs, long wallMs) {
         if (gap != null) {
             readGap = gap;
             readGapEnd = found.nextOffset();
@@ -166,7 +173,7 @@ final class SourcePartition {
         halt = found.changes().isEmpty() ? null : halt;
         long bytes = 0;
         for (Change change : found.changes()) {
-            queue.add(new Queued(change, nowMs));
+            queue.add(new Queued(change, nowMs, nowMs + waitMs(change, wallMs)));
             bytes += change.heapBytes();
         }
         queuedBytes += bytes;
@@ -184,6 +191,12 @@ final class SourcePartition {
             ends.add(new End(found.log().highWatermark(), found.askedMs()));
         }
         passHiddenRecords();
+    }
+
+    private static long waitMs(Change change, long wallMs) {
+        return change.action() instanceof Change.Put put && put.oldId() != null
+                ? Math.clamp(LATE_DELETION_MS - (wallMs - change.stamp().timestampMs()), REORDER_MS, LATE_DELETION_MS)
+                : REORDER_MS;
     }
 
     @Nullable
@@ -230,7 +243,7 @@ final class SourcePartition {
         Queued waiting = other.queue.element();
         Stamp stamp = waiting.change.stamp();
         Change own = head();
-        return currentMs >= waiting.readMs + REORDER_MS
+        return currentMs >= waiting.dueMs
                 || (own == null ? place.timestampMs() : own.stamp().timestampMs()) - REORDER_MS > stamp.timestampMs()
                 || (own != null && own.stamp().hides(stamp) && nowMs >= waiting.readMs + REORDER_MS);
     }

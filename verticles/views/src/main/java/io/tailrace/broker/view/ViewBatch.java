@@ -164,7 +164,7 @@ final class ViewBatch {
         boolean needsRow = change.action() instanceof Change.Put it
                 ? it.omissions().needsRow() || it.oldId() != null
                 : change.action() instanceof Change.Delete delete && delete.isMove();
-        if (!hasManyPartitions || change.id() == null || !needsRow) {
+        if (!hasManyPartitions || change.id() == null || !needsRow || isTruncated(change)) {
             return false;
         }
         if (change.action() instanceof Change.Put put && put.oldId() != null) {

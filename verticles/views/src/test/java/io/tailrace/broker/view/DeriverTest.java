@@ -62,6 +62,38 @@ class DeriverTest {
         view.write(to % view.source.size(), key(to), event("c", lsn, row(tenant, UNCHANGED)), oldKey);
     }
 
+    /** The producer retries the records of the old key after a failover, while those of the new key are already stored. */
+    @Test
+    void aNewKeyWaitsForTheLateRecordsOfTheOldKey() {
+        ModelView view = new ModelView(2)
+                .write(0, key(2), event("c", 1, row("a", "outdated")))
+                .run();
+        long sentMs = view.nowMs;
+        Header oldKey = new RecordHeader("__debezium.oldkey", ModelView.bytes(key(2)));
+        Header newKey = new RecordHeader("__debezium.newkey", ModelView.bytes(key(1)));
+
+        view.writeAt(sentMs + 3, 1, key(1), event("c", 3, row("a", UNCHANGED)), oldKey);
+        view.run().failOver().run();
+        view.writeAt(sentMs + 1, 0, key(2), event("u", 2, row("a", "current")))
+                .writeAt(sentMs + 2, 0, key(2), event("d", 3, null), newKey)
+                .run();
+
+        assertThat(view.rows()).containsExactly("a/1={'v':'current'}");
+    }
+
+    @Test
+    void aNewKeyTakesTheValuesOfTheOldRowIfItsDeletionNeverComes() {
+        Header oldKey = new RecordHeader("__debezium.oldkey", ModelView.bytes(key(2)));
+        ModelView view = new ModelView(2)
+                .write(0, key(2), event("c", 1, row("a", "long")))
+                .write(1, key(1), event("c", 2, row("a", UNCHANGED)), oldKey)
+                .run();
+
+        view.nowMs += SourcePartition.LATE_DELETION_MS;
+
+        assertThat(view.run().rows()).contains("a/1={'v':'long'}");
+    }
+
     @Test
     void aNewTenantDeletesTheOldKeyInTheSameBatchAndNothingHiddenIsCopied() {
         ModelView view = new ModelView(1).write(0, "1", row("a", "x")).run();
@@ -646,6 +678,10 @@ class DeriverTest {
             }
         }
         view.unavailable.clear();
+        if (compacts) {
+            // A new key cannot tell a deletion that compaction has removed from one that is late.
+            view.run().nowMs += SourcePartition.LATE_DELETION_MS;
+        }
         return view.run();
     }
 
