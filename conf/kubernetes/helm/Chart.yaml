@@ -3,5 +3,5 @@ apiVersion: v2
 name: tailrace
 description: Kafka-compatible event streaming for services and browsers
 type: application
-version: 0.8.0-SNAPSHOT
+version: 0.8.0
 appVersion: latest
