@@ -7,7 +7,7 @@
 
   <groupId>io.tailrace</groupId>
   <artifactId>tailrace-parent</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Tailrace</name>
   <description>A reactive, non-blocking, Kafka-wire-compatible event-streaming broker on Eclipse Vert.x</description>

@@ -3,5 +3,5 @@ apiVersion: v2
 name: tailrace
 description: Kafka-compatible event streaming for services and browsers
 type: application
-version: 0.8.0
+version: 0.9.0-SNAPSHOT
 appVersion: latest

@@ -10,7 +10,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <quarkus.version>3.33.2</quarkus.version>
-    <tailrace.version>0.8.0</tailrace.version>
+    <tailrace.version>0.9.0-SNAPSHOT</tailrace.version>
   </properties>
 
   <dependencyManagement>

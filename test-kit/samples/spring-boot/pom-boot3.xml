@@ -23,11 +23,11 @@
   <dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webflux</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-starter</artifactId><version>0.8.0</version></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-starter</artifactId><version>0.9.0-SNAPSHOT</version></dependency>
     <!-- Spring Boot 3 selects Netty 4.1, and Vert.x 5 needs 4.2. -->
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId><version>4.5.27</version></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-test</artifactId><version>0.8.0</version><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-test</artifactId><version>0.9.0-SNAPSHOT</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -23,9 +23,9 @@
   <dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webflux</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-starter</artifactId><version>0.8.0</version></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-starter</artifactId><version>0.9.0-SNAPSHOT</version></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-test</artifactId><version>0.8.0</version><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-test</artifactId><version>0.9.0-SNAPSHOT</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>

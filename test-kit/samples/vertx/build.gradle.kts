@@ -10,7 +10,7 @@ repositories {
 }
 
 dependencies {
-    implementation(platform("io.tailrace:tailrace-bom:0.8.0"))
+    implementation(platform("io.tailrace:tailrace-bom:0.9.0-SNAPSHOT"))
     implementation("io.tailrace:tailrace-client")
 
     testImplementation("io.tailrace:tailrace-test-kit")

@@ -9,7 +9,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <tailrace.version>0.8.0</tailrace.version>
+    <tailrace.version>0.9.0-SNAPSHOT</tailrace.version>
   </properties>
 
   <dependencyManagement>
