@@ -34,6 +34,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     private final StringBuilder partial = new StringBuilder();
     private final ByteArrayOutputStream partialBinary = new ByteArrayOutputStream();
     private volatile String closeReason = "";
+    private volatile String state = "open";
     private WebSocket socket;
 
     public static Socket open(HttpClient client, URI address) {
@@ -98,6 +99,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     @Override
     public CompletionStage<?> onClose(WebSocket from, int status, String reason) {
         closeReason = reason;
+        state = "closed with " + status + " " + reason;
         closed.complete(status);
         ended.complete(null);
         return null;
@@ -105,6 +107,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
 
     @Override
     public void onError(WebSocket from, Throwable failure) {
+        state = "broken by " + failure;
         ended.complete(null);
     }
 
@@ -118,7 +121,9 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
 
     public JsonObject next() throws InterruptedException {
         JsonObject frame = frames.poll(TIMEOUT_S, TimeUnit.SECONDS);
-        assertThat(frame).as("nothing came any more").isNotNull();
+        assertThat(frame)
+                .as("nothing came any more, and the socket is %s", state)
+                .isNotNull();
         return frame;
     }
 
