@@ -29,12 +29,11 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     private final BlockingQueue<ByteBuffer> binaryFrames = new LinkedBlockingQueue<>();
     private final BlockingQueue<ByteBuffer> pongs = new LinkedBlockingQueue<>();
     private final CompletableFuture<Integer> closed = new CompletableFuture<>();
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CompletableFuture<String> ended = new CompletableFuture<>();
     private final List<String> values = new ArrayList<>();
     private final StringBuilder partial = new StringBuilder();
     private final ByteArrayOutputStream partialBinary = new ByteArrayOutputStream();
     private volatile String closeReason = "";
-    private volatile String state = "open";
     private WebSocket socket;
 
     public static Socket open(HttpClient client, URI address) {
@@ -99,16 +98,14 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     @Override
     public CompletionStage<?> onClose(WebSocket from, int status, String reason) {
         closeReason = reason;
-        state = "closed with " + status + " " + reason;
         closed.complete(status);
-        ended.complete(null);
+        ended.complete("closed with " + status + " " + reason);
         return null;
     }
 
     @Override
     public void onError(WebSocket from, Throwable failure) {
-        state = "broken by " + failure;
-        ended.complete(null);
+        ended.complete("broken by " + failure);
     }
 
     /** Waits until the connection is closed or broken, and returns the text frames that were not taken yet. */
@@ -122,7 +119,7 @@ public final class Socket implements WebSocket.Listener, AutoCloseable {
     public JsonObject next() throws InterruptedException {
         JsonObject frame = frames.poll(TIMEOUT_S, TimeUnit.SECONDS);
         assertThat(frame)
-                .as("nothing came any more, and the socket is %s", state)
+                .as("nothing came any more, and the socket is %s", ended.getNow("open"))
                 .isNotNull();
         return frame;
     }
