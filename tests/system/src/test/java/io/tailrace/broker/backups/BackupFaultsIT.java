@@ -3,7 +3,7 @@ package io.tailrace.broker.backups;
 
 import static io.tailrace.broker.backups.Backups.awaitStatus;
 import static io.tailrace.broker.backups.Backups.command;
-import static io.tailrace.broker.backups.Backups.files;
+import static io.tailrace.broker.backups.Backups.flipABit;
 import static io.tailrace.broker.backups.Backups.record;
 import static io.tailrace.broker.backups.Backups.records;
 import static io.tailrace.support.Eventually.await;
@@ -76,18 +76,6 @@ final class BackupFaultsIT {
         }
     }
 
-    private List<Path> objects(String kind) throws IOException {
-        return files(backups.place()).stream()
-                .filter(it -> it.getParent().endsWith(kind) && !it.toString().endsWith(".tmp"))
-                .toList();
-    }
-
-    private static void flipABit(Path file) throws IOException {
-        byte[] bytes = Files.readAllBytes(file);
-        bytes[bytes.length / 2] ^= 1;
-        Files.write(file, bytes);
-    }
-
     /** Backs up two topics, with three objects for {@code orders}, and returns the object with its offsets 10 to 19. */
     private Path backUpTwoTopics() throws IOException {
         try (BrokerFixture node = start("old")) {
@@ -100,8 +88,8 @@ final class BackupFaultsIT {
             write(node, PRICES, "intact", 5);
             backups.awaitPoint();
         }
-        assertThat(objects("data")).hasSize(4);
-        return objects("data").get(1);
+        assertThat(backups.objects("data")).hasSize(4);
+        return backups.objects("data").get(1);
     }
 
     @Test
@@ -126,7 +114,7 @@ final class BackupFaultsIT {
     @Test
     void aPartialRestoreSavesAllThatIsReadable() throws IOException {
         flipABit(backUpTwoTopics());
-        Files.delete(objects("data").getLast());
+        Files.delete(backups.objects("data").getLast());
         String[] missing = {"orders-0: offsets 10 to 19 are missing", "prices-0: offsets 0 to 4 are missing"};
 
         assertThat(backups.restore(dir.resolve("new"), "--dry-run"))
@@ -181,7 +169,7 @@ final class BackupFaultsIT {
     @Causes(Harm.DAMAGED_BACKUP)
     void continuesFromAnEarlierCatalogIfTheNewestIsUnreadable() throws IOException {
         backUpTwoTopics();
-        Files.write(objects("points").getLast(), new byte[0]);
+        Files.write(backups.objects("points").getLast(), new byte[0]);
 
         assertThat(backups.restore(dir.resolve("new"), "--list")).contains("points from", "damaged: 1 points");
         assertThat(backups.restore(dir.resolve("new"))).contains("is skipped, because", "Restored node 1");
@@ -189,7 +177,7 @@ final class BackupFaultsIT {
             backups.awaitPoint();
             awaitStatus(node, "Newest point", "Note: objects were damaged", "exit 0");
         }
-        assertThat(objects("data")).as("nothing is uploaded again").hasSize(4);
+        assertThat(backups.objects("data")).as("nothing is uploaded again").hasSize(4);
     }
 
     @Test
@@ -197,8 +185,12 @@ final class BackupFaultsIT {
     void aCopyOfTheDiskDoesNotWriteIntoTheOriginalsBackup() throws IOException {
         backUpTwoTopics();
         Backups.copy(dir.resolve("old"), dir.resolve("staging"));
-        String folder =
-                objects("data").getFirst().getParent().getParent().getFileName().toString();
+        String folder = backups.objects("data")
+                .getFirst()
+                .getParent()
+                .getParent()
+                .getFileName()
+                .toString();
 
         try (BrokerFixture original = start("old")) {
             backups.awaitPoint();

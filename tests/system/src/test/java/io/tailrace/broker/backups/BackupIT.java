@@ -6,6 +6,7 @@ import static io.tailrace.broker.StockClients.committed;
 import static io.tailrace.broker.backups.Backups.command;
 import static io.tailrace.broker.backups.Backups.copy;
 import static io.tailrace.broker.backups.Backups.files;
+import static io.tailrace.broker.backups.Backups.flipABit;
 import static io.tailrace.broker.backups.Backups.record;
 import static io.tailrace.broker.backups.Backups.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -13,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.command.TypedLine;
 import io.tailrace.support.Eventually;
 import io.vertx.core.json.JsonObject;
@@ -117,6 +119,9 @@ final class BackupIT {
                 oldProducerId = producerIds(old, PAYMENTS).getFirst();
             }
         }
+        // A node that stops during an upload leaves such a file. Add one, so that every run has the case.
+        Path data = backups.objects("data").getFirst().getParent();
+        Files.createFile(data.resolve(new ObjectId(last.toEpochMilli(), 0).leaf() + ".tmp"));
         assertThat(backups.restore(dir.resolve("new"), "--at", last.toString(), "--skip-schema-ids", "100000"))
                 .contains("Restored node 1", "and 1 markers");
         restored = BrokerFixture.start(dir.resolve("new"), RULES);
@@ -364,12 +369,8 @@ final class BackupIT {
     void aNodeDoesNotStartAfterARestoreOfDamagedObjects() throws IOException {
         Backups damaged = new Backups(dir.resolve("damaged"));
         copy(backups.place(), damaged.place());
-        for (Path file : files(damaged.place())) {
-            if (file.getParent().endsWith("data")) {
-                byte[] bytes = Files.readAllBytes(file);
-                bytes[bytes.length / 2] ^= 1;
-                Files.write(file, bytes);
-            }
+        for (Path object : damaged.objects("data")) {
+            flipABit(object);
         }
         assertThat(damaged.restore(dir.resolve("half"), "--dry-run")).contains("is damaged");
         assertThat(damaged.restore(dir.resolve("half"))).contains("is damaged");

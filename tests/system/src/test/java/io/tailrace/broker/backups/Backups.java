@@ -109,6 +109,22 @@ public record Backups(Path place) {
                         () -> assertThat(command(node, "backup", "status")).contains(texts));
     }
 
+    /**
+     * The sorted objects in the folders of this name. Leaves out unfinished uploads, which a node that stops may leave
+     * behind with any length, also without a byte.
+     */
+    List<Path> objects(String kind) throws IOException {
+        return files(place).stream()
+                .filter(it -> it.getParent().endsWith(kind) && !it.toString().endsWith(".tmp"))
+                .toList();
+    }
+
+    static void flipABit(Path object) throws IOException {
+        byte[] bytes = Files.readAllBytes(object);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(object, bytes);
+    }
+
     static List<Path> files(Path root) throws IOException {
         return LiveFiles.below(root);
     }
