@@ -14,6 +14,7 @@ import io.tailrace.broker.Causes;
 import io.tailrace.broker.Harm;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.support.Http;
+import io.tailrace.support.LiveFiles;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -172,11 +172,9 @@ final class StoredStreamsIT {
             streams.post("filler", TEXT, MEGABYTE);
             await().atMost(Duration.ofMinutes(2))
                     .until(() -> listOffset(admin, partition, OffsetSpec.earliestLocal()) > 0);
-            List<Path> objects;
-            try (Stream<Path> files = Files.walk(dir.resolve("store"))) {
-                objects = files.filter(file -> file.toFile().length() > MEGABYTE.length())
-                        .toList();
-            }
+            List<Path> objects = LiveFiles.below(dir.resolve("store")).stream()
+                    .filter(file -> file.toFile().length() > MEGABYTE.length())
+                    .toList();
             assertThat(objects).hasSize(1);
             Files.move(objects.getFirst(), dir.resolve("away"));
             node.restart();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.StockClients;
 import io.tailrace.support.Http;
+import io.tailrace.support.LiveFiles;
 import io.tailrace.support.TestOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -111,10 +111,9 @@ final class GatewayHistoryIT {
     @Test
     void aSearchReadsOnlyTheBatchesOfItsKeyAlsoAfterTheIndexWasDamaged() throws Exception {
         assertReadsLittle();
-        List<Path> runs;
-        try (Stream<Path> files = Files.walk(dir)) {
-            runs = files.filter(it -> it.toString().endsWith(".keys")).toList();
-        }
+        List<Path> runs = LiveFiles.below(dir).stream()
+                .filter(it -> it.toString().endsWith(".keys"))
+                .toList();
         assertThat(runs).isNotEmpty();
         for (Path run : runs) {
             Files.write(run, new byte[(int) Files.size(run) - 100], StandardOpenOption.WRITE);

@@ -12,6 +12,7 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.support.FreePorts;
+import io.tailrace.support.LiveFiles;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
@@ -20,7 +21,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -352,10 +352,8 @@ abstract class MirrorCases {
                 .doesNotContain("unencrypted");
         target.awaitCopy("plain");
         StringBuilder stored = new StringBuilder();
-        try (Stream<Path> files = Files.walk(dir.resolve("target"))) {
-            for (Path file : files.filter(
-                            it -> Files.isRegularFile(it) && it.toString().contains("metadata"))
-                    .toList()) {
+        for (Path file : LiveFiles.below(dir.resolve("target"))) {
+            if (file.toString().contains("metadata")) {
                 stored.append(Files.readString(file, ISO_8859_1));
             }
         }
