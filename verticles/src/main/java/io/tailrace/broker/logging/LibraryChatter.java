@@ -15,6 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -61,6 +62,9 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
     private static final Pattern POOL_HAS_STOPPED =
             Pattern.compile("executor terminated|\\[(Terminated|Shutting down),");
 
+    private static final String NETTY_CANCELLATION =
+            "io.netty.util.concurrent.DefaultPromise$LeanCancellationException";
+
     /** The top frames of a write that fails on another context, at once because its socket is closed, or later on its own context. */
     private static final Pattern FAILED_BUS_WRITE = Pattern.compile("\\S+\\.Promise\\.fail \\S+\\.Promise\\.complete "
             + "(\\S+\\$EmitResultTask\\.run|(\\S+\\.impl\\.future\\.\\S+ )+(\\S+\\.Promise\\.fail )?"
@@ -86,6 +90,9 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
     private static boolean isChatter(ILoggingEvent event) {
         if (!event.getLevel().isGreaterOrEqual(Level.WARN)) {
             return false;
+        }
+        if (isCancelledTimer(event.getThrowableProxy())) {
+            return true;
         }
         String logger = event.getLoggerName();
         if (logger.startsWith("com.hazelcast.") || logger.startsWith(JOINER)) {
@@ -130,6 +137,14 @@ public final class LibraryChatter extends Filter<ILoggingEvent> {
                 message.startsWith("No message codec registered with name tailrace.");
             default -> hasCause(event, it -> isLateTask(it) || isFailedBusWrite(it));
         };
+    }
+
+    /**
+     * Returns true for the failure that Netty gives to the timers of an event loop that stops. Any part of the node that
+     * was pausing may log it. As the cause of another failure it does not count, because that one has its own meaning.
+     */
+    private static boolean isCancelledTimer(@Nullable IThrowableProxy failure) {
+        return failure != null && failure.getClassName().equals(NETTY_CANCELLATION);
     }
 
     /** Returns true for a callback that was due after its thread had stopped with the node. */

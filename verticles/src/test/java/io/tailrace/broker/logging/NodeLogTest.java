@@ -16,6 +16,7 @@ import ch.qos.logback.core.joran.spi.JoranException;
 import com.hazelcast.core.HazelcastInstanceNotActiveException;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.time.Workers;
+import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -36,7 +37,9 @@ import java.net.ServerSocket;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -225,6 +228,22 @@ final class NodeLogTest {
         assertThat(lines())
                 .extracting(line -> new JsonObject(line).getString("level"))
                 .containsExactly("ERROR", "WARN", "WARN", "ERROR", "ERROR", "ERROR", "ERROR");
+    }
+
+    @Test
+    void aTimerThatEndsWithItsEventLoopIsNoErrorOfThePartThatWaited() {
+        open("json");
+        Vertx vertx = Vertx.vertx();
+        Future<Void> pause = vertx.timer(1, TimeUnit.DAYS);
+        vertx.close().await();
+
+        own.error("a round failed", pause.cause());
+        own.error("not stopped cleanly", new ExecutionException(pause.cause()));
+        own.error("cancelled by something else", new CancellationException());
+
+        assertThat(lines())
+                .extracting(line -> new JsonObject(line).getString("message"))
+                .containsExactly("not stopped cleanly", "cancelled by something else");
     }
 
     /** When a later Vert.x throws nothing here, the rule in {@link LibraryChatter} can go. */

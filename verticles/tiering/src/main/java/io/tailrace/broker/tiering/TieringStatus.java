@@ -199,6 +199,7 @@ public final class TieringStatus {
         // The store is not at fault if a shard or the node stops, or the key changes.
         if (cause instanceof BusException
                 || cause instanceof StoppedException
+                || io.tailrace.cluster.bus.StoppedException.explains(cause)
                 || cause instanceof FolderKeys.KeyChangedException) {
             LOG.debug("{}: {}", subject, cause.getMessage());
             return;

@@ -10,6 +10,7 @@ import io.tailrace.cluster.bus.DescribeSegments;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,19 @@ class TieringStatusTest {
         status.failed(Operation.CHECK, key.topicPartition(), cause);
 
         assertThat(cause).isInstanceOf(BusException.class);
+        assertThat(status.errors(Operation.CHECK)).isZero();
+        assertThat(status.problems(true)).isEmpty();
+    }
+
+    @Test
+    void aPauseThatEndsWithItsEventLoopIsNoFailureOfTheStore() {
+        Vertx vertx = Vertx.vertx();
+        Future<Void> pause = vertx.timer(1, TimeUnit.DAYS);
+        vertx.close().await();
+        TieringStatus status = new TieringStatus();
+
+        status.failed(Operation.CHECK, "a note", pause.cause());
+
         assertThat(status.errors(Operation.CHECK)).isZero();
         assertThat(status.problems(true)).isEmpty();
     }
