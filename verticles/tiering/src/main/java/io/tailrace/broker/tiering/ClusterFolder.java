@@ -144,8 +144,8 @@ final class ClusterFolder {
         if (exists(name)) {
             return;
         }
-        store.delete(path(name + ".tmp")); // a crash may have left it in a directory
-        try (ObjectStore.Upload upload = store.create(path(name))) {
+        // Several threads or nodes may write the same note at once.
+        try (ObjectStore.Upload upload = store.replace(path(name), path(name + "." + Uuid.randomUuid() + ".tmp"))) {
             upload.write(new byte[] {'\n'}, 1);
             upload.finish();
         }

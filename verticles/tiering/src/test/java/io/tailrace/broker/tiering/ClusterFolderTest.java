@@ -32,10 +32,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -98,6 +103,20 @@ class ClusterFolderTest {
                 .hasMessageContaining("the same place on all nodes");
         assertThatThrownBy(new ClusterFolder(store, STORE_ID, SECRET)::check)
                 .hasMessageContaining("remote.storage.secret");
+    }
+
+    @Test
+    void severalThreadsCanWriteTheSameNote() throws Exception {
+        try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
+            for (int i = 0; i < 50; i++) {
+                String name = "notes/" + i;
+                Callable<Boolean> write = () -> {
+                    folder.writeNote(name);
+                    return folder.exists(name);
+                };
+                assertThat(threads.invokeAll(Collections.nCopies(4, write))).allMatch(Future::resultNow);
+            }
+        }
     }
 
     /** Aiven's issue 590 and KAFKA-16780: one object has the records, their index and their aborted transactions. */
