@@ -1,16 +1,4 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
-{{- /*
-Helm generates RSA keys as PKCS #1, and nodes before 0.7.0, which share the Secret during an upgrade, read only
-PKCS #8: the same key behind a DER header with two lengths and the
-algorithm. Templates cannot decode hexadecimal bytes, except as the path of a URL.
-*/}}
-{{- define "tailrace.pkcs8" -}}
-{{- $key := regexReplaceAll "-----[A-Z ]+-----|\\s" . "" | b64dec }}
-{{- $hex := printf "3082%04x020100300d06092a864886f70d01010105000482%04x" (add (len $key) 22) (len $key) }}
-{{- $header := (urlParse (print "/" (regexReplaceAll "(..)" $hex "%${1}"))).path | trimPrefix "/" }}
-{{- printf "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n" (print $header $key | b64enc | wrapWith 64 "\n") }}
-{{- end }}
-
 {{- define "tailrace.certificateNames" -}}
 {{- $tls := .Values.tls }}
 {{- $name := include "tailrace.name" . }}
@@ -89,7 +77,7 @@ data:
   {{ $tls.file }}: {{ get $before.data $tls.file }}
   {{- else }}
   {{- $issued := genSignedCert (print $name "-clients") $addresses (uniq $hosts) 3650 $authority }}
-  {{ $tls.file }}: {{ print (include "tailrace.pkcs8" $issued.Key) $issued.Cert | b64enc }}
+  {{ $tls.file }}: {{ print $issued.Key $issued.Cert | b64enc }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -81,9 +81,6 @@ bin/tailrace check-config{{ if .isPartial }} --keys{{ end }} || fail "The {{ .pa
 {{- end }}
 
 {{- define "tailrace.resources.check" }}
-{{- if and (hasPrefix "0.7." (toString .Values.image.tag)) (include "tailrace.pruneUsers" (dict "Values" .Values "wait" "")) }}
-{{- fail "this chart needs an image of 0.8.0 or later for admin; change image.tag, or use the chart of 0.7.0" }}
-{{- end }}
 {{- /* Plain "helm template" omits the Job, because "kubectl apply" would change the pods without waiting for it. */}}
 {{- if and (ne (toString .Values.check) "never") (int .Values.replicas) (.Capabilities.APIVersions.Has "apps/v1/StatefulSet") }}
 {{- $job := include "tailrace.job" (merge (dict "task" "check" "hook" "pre-upgrade" "script" "" "arguments" list) .) | fromYaml }}
