@@ -46,7 +46,7 @@ final class MemorySchedules {
     Append.@Nullable Result rejection(ByteBuffer batch, long wallMs) {
         TopicImage target = ScheduleTopics.destination(topic(), topics.image());
         return ScheduleRules.rejection(
-                batch, MemorySettings.logConfig(target.configs()), wallMs + passedMs + 1, () -> true, key -> {});
+                batch, MemorySettings.logConfig(target.configs()), wallMs + passedMs + 1, key -> {});
     }
 
     void onAppended(long baseOffset, long nowMs) {

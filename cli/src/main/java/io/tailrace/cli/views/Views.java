@@ -65,7 +65,7 @@ public final class Views {
     public static void requireNoneDerivedFrom(Cluster cluster, List<String> topics) {
         List<ViewDescription> views;
         try {
-            views = PrivateRequests.any(cluster, "the views of these topics", new DescribeViews(List.of()))
+            views = PrivateRequests.bootstrap(cluster, "the views of these topics", new DescribeViews(List.of()))
                     .views();
         } catch (CommandException failure) {
             if (failure.error() == Errors.UNSUPPORTED_VERSION || failure.error() == Errors.INVALID_REQUEST) {

@@ -3,11 +3,9 @@ package io.tailrace.cli.wire;
 
 import io.tailrace.protocol.admin.AdminEnvelope;
 import io.tailrace.protocol.admin.PrivateRequest;
-import io.tailrace.protocol.admin.RowRequests;
 import java.util.function.BinaryOperator;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
-import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -25,7 +23,7 @@ public final class PrivateRequests {
         try {
             return bootstrap(cluster, what, request);
         } catch (CommandException failure) {
-            if (failure.error() != Errors.UNSUPPORTED_VERSION || RowRequests.has(request)) {
+            if (failure.error() != Errors.UNSUPPORTED_VERSION) {
                 throw failure;
             }
             for (int node : cluster.nodes()) {
@@ -59,11 +57,6 @@ public final class PrivateRequests {
             if (!(failure.getCause() instanceof UnsupportedVersionException)) {
                 throw failure;
             }
-        }
-        ApiMessage older = AdminEnvelope.fallback(request, response).orElse(null);
-        if (older != null) {
-            response =
-                    send.apply(older, ApiMessageType.fromApiKey(older.apiKey()).newResponse());
         }
         try {
             return AdminEnvelope.read(request, response);

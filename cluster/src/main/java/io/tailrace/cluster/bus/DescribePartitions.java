@@ -40,7 +40,7 @@ public record DescribePartitions() implements LogRequest<DescribePartitions.Repl
 
     /**
      * @param directory path of the log directory that holds it
-     * @param traffic empty if there was none, or if the node runs an earlier release that does not count traffic
+     * @param traffic empty if there was none
      */
     public record Partition(
             PartitionKey key,

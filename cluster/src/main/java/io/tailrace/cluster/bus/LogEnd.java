@@ -32,7 +32,7 @@ public sealed interface LogEnd {
         return other.isReachedAt(offset()) ? this : other;
     }
 
-    /** Returns the offset for a message to another node. Nodes of 0.7.0 subtract one if the flag beside it is set. */
+    /** Returns the offset for a message to another node. The receiver, also one of 0.8.0, subtracts one if the flag beside it is set. */
     static long toWire(long offset, boolean isUnknown) {
         return isUnknown ? offset + 1 : offset;
     }

@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
  * end comes from ListOffsets, which refuses until then (KIP-207), and never from a read.
  *
  * <p><b>It passes on only intact batches.</b> The leader checks them, and gives way to another replica if its log is
- * damaged. They are checked again here, because a leader of an earlier release does not. Damage is never skipped.
+ * damaged. They are checked again here, because the loaded state would keep any damage. Damage is never skipped.
  *
  * <p>It reads one bounded part at a time, but a single batch may exceed the bound (KAFKA-7286). Compaction leaves gaps,
  * so the next offset comes from the log, never from counting (KAFKA-9065). Only one thread may use it at a time.

@@ -36,7 +36,7 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>Kinds 1 and 4 were older fetches, and 2 and 6 older responses; do not reuse them. All fixed-size fields come first, so
  * that records can be sent without a copy ({@link #encodeHead}). A diverging epoch of -1 with a negative end means no
  * divergence. The bits of that end are then inverted: the lowest is {@link FetchAnswer#hasAllDeletions}, and the others are
- * {@link FetchAnswer#ageMs} in whole minutes. 0.7.0 ignores every such end but -2.
+ * {@link FetchAnswer#ageMs} in whole minutes.
  */
 public final class ReplicaCodec {
 

@@ -15,7 +15,6 @@ import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicKey;
-import io.tailrace.protocol.schedule.SchedulePause;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -90,15 +89,6 @@ record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
 
     private static Outcome checkSchedules(ConfigTarget topic, Map<String, String> overrides, ClusterImage image) {
         Map<String, String> before = image.configs(topic);
-        String pause = overrides.get(SchedulePause.KEY);
-        if (pause != null
-                && !pause.equals(before.get(SchedulePause.KEY))
-                && !ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, image)) {
-            return Outcome.refused(
-                    Errors.INVALID_CONFIG,
-                    "Schedules cannot be paused (" + SchedulePause.KEY + "), because a node of release 0.7.0 would"
-                            + " deliver them. Finish the upgrade first.");
-        }
         if (Objects.equals(before.get(ScheduleTopics.KEY), overrides.get(ScheduleTopics.KEY))) {
             return Outcome.ok();
         }

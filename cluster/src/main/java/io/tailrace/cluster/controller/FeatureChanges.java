@@ -128,7 +128,7 @@ final class FeatureChanges {
     /** Refuses a node that reports the features of a release before {@value ReleaseLevel#OLDEST_PEER}. */
     Outcome checkRelease(int node, Map<String, Short> highest) {
         return supported.containsKey(ReleaseLevel.FEATURE)
-                        && highest.getOrDefault(ReleaseLevel.FEATURE, (short) 0) < ReleaseLevel.V0_7
+                        && ReleaseLevel.isTooOld(highest.getOrDefault(ReleaseLevel.FEATURE, (short) 0))
                 ? Outcome.refused(Errors.UNSUPPORTED_VERSION, ReleaseLevel.refusal(node))
                 : Outcome.ok();
     }

@@ -25,10 +25,7 @@ import org.apache.kafka.common.TopicPartition;
  * <p>A leader that does not resign in time is replaced all the same, as after a failure, if it stops, is demoted or is
  * removed. A preferred election is cancelled instead, because the successor may be the follower that is stuck.
  */
-public final class Handovers {
-
-    /** Every node reports this feature, and only a controller of 0.7.0 checks it. */
-    public static final String FEATURE = "leader.handover";
+final class Handovers {
 
     /** Longer than a leader takes by default to remove a stuck follower from the ISR. */
     static final long TIMEOUT_MS = 20_000;

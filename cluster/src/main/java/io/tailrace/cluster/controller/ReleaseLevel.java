@@ -12,16 +12,21 @@ public final class ReleaseLevel {
     public static final String FEATURE = "release.level";
 
     /** The level of {@link #OLDEST_PEER}. Every node of a cluster has it, so it guards nothing. */
-    static final short V0_7 = 7;
-
     public static final short V0_8 = 8;
 
-    public static final short CURRENT = V0_8;
+    public static final short V0_9 = 9;
+
+    public static final short CURRENT = V0_9;
 
     /** The oldest release that forms a cluster with this one. */
-    public static final String OLDEST_PEER = "0.7.0";
+    public static final String OLDEST_PEER = "0.8.0";
 
     private ReleaseLevel() {}
+
+    /** Returns true if a node of this level forms no cluster with this release. */
+    public static boolean isTooOld(short level) {
+        return level < V0_8;
+    }
 
     /** Returns the message for the operator of a node that is too old. */
     public static String refusal(int node) {

@@ -19,8 +19,8 @@ import org.apache.kafka.common.TopicPartition;
  * Knows from heartbeats which replicas of views and scheduling topics have their sorted store ready. A leader without one
  * accepts records, but serves no table and delivers no schedule until it has built the store.
  *
- * <p>This is only a hint for the choice among in-sync replicas, so it is not in the metadata log. A node of 0.7.0 reports
- * nothing, and counts as ready.
+ * <p>This is only a hint for the choice among in-sync replicas, so it is not in the metadata log. A heartbeat without
+ * that report counts as ready.
  *
  * <p>The ISR depends only on the log, because a failing store would otherwise cost durability, and could stop
  * producers.
@@ -129,11 +129,9 @@ final class StoreReadiness {
                 return reports.containsKey(node) && !isReady(partition, node);
             }
 
-            /** A controller of 0.7.0 would never complete a reassignment that it finds delayed. */
             @Override
             public boolean mayDelayReassignment(PartitionImage partition) {
-                return !overdue.contains(new TopicPartition(topic.name(), partition.index()))
-                        && ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, image);
+                return !overdue.contains(new TopicPartition(topic.name(), partition.index()));
             }
         };
     }

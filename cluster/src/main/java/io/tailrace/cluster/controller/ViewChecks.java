@@ -8,7 +8,6 @@ import io.tailrace.cluster.metadata.StreamTopics;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.TopicDefaults;
-import io.tailrace.protocol.view.ColumnType;
 import io.tailrace.protocol.view.ViewDefinition;
 import java.util.HashMap;
 import java.util.List;
@@ -57,53 +56,26 @@ final class ViewChecks {
             return Optional.of(
                     "The existing topic " + topic + " cannot become a view. Create the view under a new name.");
         }
-        boolean hasPath = view.roles().stream().anyMatch(it -> it.path().size() > 1);
-        if (before == null
-                && (view.hasParties() || hasPath)
-                && !ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, image)) {
-            return Optional.of(ViewDefinition.BY + " must be one top-level column while a node runs release 0.7.0."
-                    + " Finish the upgrade first.");
-        }
-        boolean namesRole =
-                view.roles().stream().anyMatch(it -> it.isOnly() && !it.claim().equals(view.claim()));
-        if (namesRole
-                && (before == null || !before.claim().equals(view.claim()))
-                && !ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, image)) {
-            return Optional.of(ViewDefinition.CLAIM + " must be the claim alone, without a role, while a node runs"
-                    + " release 0.7.0. Finish the upgrade first.");
-        }
         return logDefect(configs)
                 .or(() -> readersDefect(view, before, image))
-                .or(() -> before == null
-                        ? creationDefect(topic, view.source(), image)
-                        : columnsDefect(before, view, image))
-                .or(() -> typesDefect(configs, before == null ? Map.of() : before.types(), image));
+                .or(() -> before == null ? creationDefect(topic, view.source(), image) : columnsDefect(before, view))
+                .or(() -> typesDefect(configs));
     }
 
-    private static Optional<String> typesDefect(
-            Map<String, String> configs, Map<String, ColumnType> before, ClusterImage image) {
-        Map<String, ColumnType> types;
+    private static Optional<String> typesDefect(Map<String, String> configs) {
         try {
-            types = ViewDefinition.of(configs).orElseThrow().types();
+            ViewDefinition.of(configs);
+            return Optional.empty();
         } catch (IllegalArgumentException invalid) {
             return Optional.of(String.valueOf(invalid.getMessage()));
         }
-        return types.isEmpty() || types.equals(before) || ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, image)
-                ? Optional.empty()
-                : Optional.of("A view cannot have " + ViewDefinition.TYPES
-                        + " yet, because a node of release 0.7.0 would ignore them. Finish the upgrade first.");
     }
 
-    private static Optional<String> columnsDefect(ViewDefinition before, ViewDefinition view, ClusterImage image) {
+    private static Optional<String> columnsDefect(ViewDefinition before, ViewDefinition view) {
         List<String> removed = before.columnsAddedTo(view);
         if (!removed.isEmpty()) {
             return Optional.of(ViewDefinition.COLUMNS + " cannot lose " + String.join(", ", removed)
                     + ", because the view's records would keep the values. Create another view, and delete this one.");
-        }
-        if (view.columns().size() > before.columns().size() && !ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, image)) {
-            return Optional.of(
-                    "Columns cannot be added to a view while a node runs release 0.7.0, because that node would"
-                            + " not fill them. Finish the upgrade first.");
         }
         return Optional.empty();
     }
@@ -116,10 +88,6 @@ final class ViewChecks {
                 && before.staff().equals(view.staff());
         if (isUnchanged || (view.members().isEmpty() && view.staff().isEmpty())) {
             return Optional.empty();
-        }
-        if (!ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, image)) {
-            return Optional.of("A node of release 0.7.0 would ignore " + ViewDefinition.MEMBERS + " and "
-                    + ViewDefinition.STAFF + ". Finish the upgrade first.");
         }
         return view.memberships().stream()
                 .filter(it -> image.topics().containsKey(it.view()))

@@ -164,12 +164,11 @@ public sealed interface ControllerRequest {
      * @param previousBrokerEpoch the broker epoch at the node's last clean shutdown; -1 after a crash or for a new
      *     node. If it differs from the registered epoch, the disks may lack records, and the node's replicas leave the
      *     ISR and ELR
-     * @param features the highest level of each feature that the node supports; empty from a release that does not
-     *     report them
+     * @param features the highest level of each feature that the node supports
      * @param crashedBrokerEpoch the broker epoch of the last process that used the node's disks, if they still have all
-     *     its logs; otherwise -1, or 0 from an earlier release. If it is the registered epoch, the replicas of topics
-     *     that sync each batch stay eligible
-     * @param missingLogs empty if the node knows of no lost log, or from a release before 0.8.0
+     *     its logs; otherwise -1. If it is the registered epoch, the replicas of topics that sync each batch stay
+     *     eligible
+     * @param missingLogs empty if the node knows of no lost log
      */
     record RegisterBroker(
             int nodeId,
@@ -233,10 +232,9 @@ public sealed interface ControllerRequest {
      * @param wantShutdown whether the node asks to hand over its leaderships, so that it can stop
      * @param features the feature levels that the node supports. They are repeated in each heartbeat, so that a new
      *     controller learns them
-     * @param load the node's disk usage; empty if the node runs a release that does not report it
-     * @param health empty if the node runs a release that does not report it
-     * @param readyStores by topic id, the partitions whose sorted store has caught up with an in-sync replica on this
-     *     node; empty from a release before 0.8.0
+     * @param load the node's disk usage; empty if the node does not report it
+     * @param health empty if the node does not report it
+     * @param readyStores by topic id, the partitions whose sorted store has caught up with an in-sync replica on this node
      */
     record BrokerHeartbeat(
             int nodeId,
@@ -454,7 +452,7 @@ public sealed interface ControllerRequest {
      */
     record QuotaChange(QuotaEntity entity, String key, Optional<Double> value) {}
 
-    /** Changes {@link Owners}. It needs release 0.7.0 on all nodes. Answered by {@link ControllerReply.Done}. */
+    /** Changes {@link Owners}. Answered by {@link ControllerReply.Done}. */
     record ChangeOwners(List<OwnerChange> changes) implements ControllerRequest {
         public ChangeOwners {
             changes = List.copyOf(changes);

@@ -19,7 +19,7 @@ import org.apache.kafka.common.Uuid;
  */
 public final class LostRecords {
 
-    /** The change of a topic that ends its listing. The key is never stored, and a controller of 0.7.0 rejects it. */
+    /** The change of a topic that ends its listing. The key is never stored. */
     public static final List<ControllerRequest.ConfigChange> CLEAR = List.of(new ControllerRequest.ConfigChange(
             ControllerRequest.ConfigOperation.SET, "lost.records.clear", Optional.of("true")));
 

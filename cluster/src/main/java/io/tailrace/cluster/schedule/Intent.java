@@ -36,7 +36,7 @@ public record Intent(
     private static final String VERSION = "1";
     private static final int FIELDS = 6;
 
-    /** Adds the two fields of the lower bound. It is written only with one, because 0.7.0 cannot read it. */
+    /** Adds the two fields of the lower bound. An intent without a lower bound has the shorter {@link #VERSION}. */
     private static final String BOUNDED_VERSION = "2";
 
     /** Identifies the batch for one partition of the target. A search for it starts at {@code fromOffset}. */

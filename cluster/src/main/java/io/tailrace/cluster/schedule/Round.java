@@ -13,7 +13,6 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** The schedules that one {@link Intent} covers, divided into one batch for each partition of the target. */
 public final class Round {
@@ -61,17 +60,17 @@ public final class Round {
      * bounds. So it ends before a schedule that the target refuses.
      *
      * @param delivered schedules whose tombstones will be written together with this round's intent
-     * @param refusals has the schedules to pass. If it is null, a refused schedule is sent, and blocks the partition
+     * @param refusals has the schedules to pass
      */
     public static Round ofDue(
             StoreSnapshot store,
             Route route,
             List<Waiting> delivered,
-            @Nullable Refusals refusals,
+            Refusals refusals,
             LogConfig own,
             LogConfig target,
             long wallMs) {
-        RefusedSchedules passed = refusals == null ? RefusedSchedules.NONE : refusals.passed();
+        RefusedSchedules passed = refusals.passed();
         Round round = new Round(route, store.offset(), passed.nextDueMs(), passed.nextOffset());
         Set<Long> skipped = delivered.stream().map(Waiting::offset).collect(Collectors.toSet());
         // One batch has the tombstones of a round and the intent of the next.
@@ -81,11 +80,8 @@ public final class Round {
             if (skipped.contains(it.offset())) {
                 return true;
             }
-            boolean endsRound = refusals == null
-                    ? !round.all.isEmpty()
-                            && ScheduleRules.refusal(it.record(), target).isPresent()
-                    : round.all.size() >= refusals.maxRecords()
-                            || refusals.cause(it, target).isPresent();
+            boolean endsRound = round.all.size() >= refusals.maxRecords()
+                    || refusals.cause(it, target).isPresent();
             return !endsRound && round.addIfFits(it, half, maxBatchBytes);
         });
         return round;

@@ -12,7 +12,6 @@ import io.tailrace.protocol.schedule.DueTime;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.protocol.Errors;
@@ -38,15 +37,10 @@ public final class ScheduleRules {
      * Returns the result for an invalid batch, or null. A damaged batch passes, because the log reports that.
      *
      * @param target the configuration of the topic that will get the records
-     * @param acceptsRetries see {@link DueTime#check}
      * @param keys receives the key of each valid record
      */
     public static Append.@Nullable Result rejection(
-            ByteBuffer bytes,
-            LogConfig target,
-            long wallMs,
-            BooleanSupplier acceptsRetries,
-            Consumer<ByteBuffer> keys) {
+            ByteBuffer bytes, LogConfig target, long wallMs, Consumer<ByteBuffer> keys) {
         if (BatchChecks.framing(bytes, bytes.position(), bytes.limit()) != BatchVerdict.VALID) {
             return null;
         }
@@ -65,7 +59,7 @@ public final class ScheduleRules {
                             Errors.MESSAGE_TOO_LARGE,
                             "A batch of schedules may decompress to at most " + MAX_DECOMPRESSED_BYTES + " bytes.");
                 }
-                check(record, target, wallMs, acceptsRetries);
+                check(record, target, wallMs);
                 keys.accept(record.key());
             }
             return null;
@@ -76,7 +70,7 @@ public final class ScheduleRules {
         }
     }
 
-    private static void check(Record record, LogConfig target, long wallMs, BooleanSupplier acceptsRetries) {
+    private static void check(Record record, LogConfig target, long wallMs) {
         if (!record.hasKey()) {
             throw new IllegalArgumentException(
                     "it has no key, which this compacted topic needs to identify a schedule");
@@ -95,7 +89,7 @@ public final class ScheduleRules {
         if (!record.hasValue()) {
             return;
         }
-        DueTime.check(record.headers(), wallMs, acceptsRetries);
+        DueTime.check(record.headers(), wallMs);
         refusal(record.sizeInBytes(), target).ifPresent(cause -> {
             throw new IllegalArgumentException(cause);
         });

@@ -52,8 +52,8 @@ public final class ScheduleStore implements StoreUse {
 
     /**
      * A range of store keys without records, behind those that the target refuses. These hold the head back, so scans would
-     * otherwise visit the deleted entry of every record that was delivered since. It shares the entry of the count, because 0.7.0
-     * rewrites that with each change, and so leaves no outdated range behind.
+     * otherwise visit the deleted entry of every record that was delivered since. It is stored in the entry of the count.
+     * A store that 0.7.0 has written last has no such range.
      *
      * @param until the key of the first record behind {@code from}
      * @param changedOffset no later record of the log has changed an entry before {@code from}

@@ -39,7 +39,7 @@ public record SavedShare(long startOffset, int doneCount, List<StateBatch> batch
         return new SavedShare(offset, 0, List.of());
     }
 
-    /** Returns null if no record waits for its dead letter, or if a node of 0.6.0 has written or stored this state. */
+    /** Returns null if no record waits for its dead letter, or if a release before 0.7.0 has stored this state. */
     public @Nullable LetterMark letterMark() {
         for (StateBatch batch : batches) {
             if (batch.mark() != null) {

@@ -92,12 +92,13 @@ class ReplicaCodecTest {
                 CopySession.Outcome.IN_SESSION, Collections.nCopies(results.size(), part(0, 0, 0, -1)), results);
     }
 
-    /** 0.7.0 takes epoch -1 with any negative end for no divergence, and only -2 for a log with all deletions. */
+    /** Release 0.8.0 writes and reads these values. */
     @Test
-    void theAgeOfRecordsIsNoDivergenceForTheLastRelease() {
+    void theAgeAndTheDeletionsAreBitsOfANegativeEnd() {
         assertThat(divergingEnd(false, 59_999)).isEqualTo(-1);
         assertThat(divergingEnd(true, 59_999)).isEqualTo(-2);
         assertThat(divergingEnd(false, 60_000)).isEqualTo(-3);
+        assertThat(divergingEnd(true, 60_000)).isEqualTo(-4);
     }
 
     private static long divergingEnd(boolean hasAllDeletions, long ageMs) {

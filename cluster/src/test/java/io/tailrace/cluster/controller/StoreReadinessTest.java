@@ -3,7 +3,6 @@ package io.tailrace.cluster.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
 import io.tailrace.cluster.controller.ControllerConfig.TopicDefaults;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
 import io.tailrace.cluster.metadata.ControllerReply.LeadersElected;
@@ -43,32 +42,22 @@ class StoreReadinessTest {
                     ControllerHarness.NODE,
                     ControllerHarness.CLUSTER,
                     new TopicDefaults(1, 1, true),
-                    Map.of(ReleaseLevel.FEATURE, new FeatureLevels((short) 0, ReleaseLevel.V0_8, (short) 0)),
+                    Map.of(),
                     Optional.empty(),
                     ControllerHarness.LIVENESS),
             new PermissivePolicy());
     private final Set<Integer> running = new TreeSet<>(Set.of(1, 2, 3, 4));
     private final Set<Integer> ready = new HashSet<>();
     private final Set<Integer> stopping = new HashSet<>();
-    private final Set<Integer> ofLastRelease = new HashSet<>();
+    private final Set<Integer> withoutReport = new HashSet<>();
 
     private Optional<NodeLoad> load = Optional.empty();
 
     private void register() {
         for (int node : running) {
             harness.ask(new ControllerRequest.RegisterBroker(
-                    node,
-                    new Uuid(9, node),
-                    ControllerHarness.CLUSTER,
-                    List.of(),
-                    Optional.empty(),
-                    -1,
-                    features(node)));
+                    node, new Uuid(9, node), ControllerHarness.CLUSTER, List.of(), Optional.empty(), -1, Map.of()));
         }
-    }
-
-    private Map<String, Short> features(int node) {
-        return Map.of(ReleaseLevel.FEATURE, ofLastRelease.contains(node) ? ReleaseLevel.V0_7 : ReleaseLevel.V0_8);
     }
 
     @ParameterizedTest
@@ -168,15 +157,6 @@ class StoreReadinessTest {
     }
 
     @Test
-    void aMoveDoesNotWaitWhileANodeOfTheLastReleaseMayBecomeTheController() {
-        ofLastRelease.add(4);
-        place(VIEW, 2);
-        copyTo(3);
-
-        assertThat(harness.partition().replicas()).containsExactly(3);
-    }
-
-    @Test
     void aFailoverPrefersAReplicaWithAStore() {
         place(VIEW, 2, 3, 4);
         ready.remove(3);
@@ -202,8 +182,8 @@ class StoreReadinessTest {
     }
 
     @Test
-    void aNodeOfTheLastReleaseCountsAsReady() {
-        ofLastRelease.add(3);
+    void aNodeWithoutAReportCountsAsReady() {
+        withoutReport.add(3);
         place(VIEW, 2, 3, 4);
 
         fail(2);
@@ -305,17 +285,16 @@ class StoreReadinessTest {
     }
 
     private HeartbeatTaken beat(int node) {
-        boolean isOld = ofLastRelease.contains(node);
         return (HeartbeatTaken) harness.ask(new BrokerHeartbeat(
                 node,
                 harness.broker(node).epoch(),
                 harness.published().version(),
                 false,
                 stopping.contains(node),
-                features(node),
+                Map.of(),
                 load,
                 Optional.empty(),
-                isOld
+                withoutReport.contains(node)
                         ? Optional.empty()
                         : Optional.of(ready.contains(node) ? Map.of(harness.id(), List.of(0)) : Map.of())));
     }

@@ -67,13 +67,19 @@ final class RoundTest {
     }
 
     @Test
-    void aRefusedScheduleBlocksAndTheIntentKeepsItsFormatWhileANodeOfTheLastReleaseRuns() {
-        write(LARGE, SMALL);
-        Round round = due(null, List.of());
-        byte[] earlier = "1 due 1 2 0 0 0:7:8:9".getBytes(UTF_8);
+    void anIntentWithoutALowerBoundHasTheFirstFormat() {
+        write(SMALL, LARGE);
 
-        assertThat(round.intent(SLOTS).encode()).isEqualTo(earlier);
-        assertThat(keys(Round.of(snapshot(), Intent.decode(earlier), 0, 1))).containsExactly("k0");
+        assertThat(due(refusals, List.of()).intent(SLOTS).encode()).isEqualTo("1 due 1 2 0 0 0:7:8:9".getBytes(UTF_8));
+    }
+
+    /** Release 0.7.0 has stored such intents. */
+    @Test
+    void aStoredIntentMayCoverARefusedSchedule() {
+        write(LARGE, SMALL);
+        Intent stored = Intent.decode("1 due 1 2 0 0 0:7:8:9".getBytes(UTF_8));
+
+        assertThat(keys(Round.of(snapshot(), stored, 0, 1))).containsExactly("k0");
     }
 
     @Test

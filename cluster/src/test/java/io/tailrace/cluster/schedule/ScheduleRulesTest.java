@@ -25,7 +25,7 @@ final class ScheduleRulesTest {
 
         for (SimpleRecord record : List.of(schedule, tombstone)) {
             MemoryRecords batch = MemoryRecords.withRecords(Compression.gzip().build(), record);
-            assertThat(ScheduleRules.rejection(batch.buffer(), target, 0, () -> true, any -> {})
+            assertThat(ScheduleRules.rejection(batch.buffer(), target, 0, any -> {})
                             .message())
                     .contains("the limit is 8388608");
         }

@@ -23,15 +23,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The request is a DescribeConfigs for one reserved key of the brokers' defaults, which has the name. The bodies of request
  * and response are tagged fields (KIP-482). Other brokers skip the field, find no such key, and log no error. So a response
  * without the field means that the broker does not know the request.
- *
- * <p>A sender sends {@link #wrap}, then the {@link #fallback} if there is one, and passes the last response to {@link #read}.
  */
 public final class AdminEnvelope {
 
     /** The first version of DescribeConfigs with tagged fields. */
     public static final short VERSION = 4;
 
-    static final byte BROKER = 4;
+    private static final byte BROKER = 4;
 
     private static final String PREFIX = "tailrace.admin.";
 
@@ -67,28 +65,17 @@ public final class AdminEnvelope {
 
     private AdminEnvelope() {}
 
-    /** Returns the version in which to send the result of {@link #wrap} or {@link #fallback}. */
-    public static short version(ApiMessage message) {
-        return message instanceof DescribeConfigsRequestData ? VERSION : 1;
-    }
-
     public static DescribeConfigsRequestData wrap(PrivateRequest<?> request) {
-        DescribeConfigsRequestData message =
-                describe(BROKER, "", List.of(PREFIX.concat(request.getClass().getSimpleName())));
+        DescribeConfigsResource resource = new DescribeConfigsResource()
+                .setResourceType(BROKER)
+                .setResourceName("")
+                .setConfigurationKeys(List.of(PREFIX.concat(request.getClass().getSimpleName())));
         // Every listing asks for the age of the metadata. That request and its number do not wait for a JSON library to
         // load.
         if (request.getClass().getRecordComponents().length > 0) {
-            message.resources()
-                    .get(0)
-                    .unknownTaggedFields()
-                    .add(new RawTaggedField(BODY_TAG, RecordJson.write(request)));
+            resource.unknownTaggedFields().add(new RawTaggedField(BODY_TAG, RecordJson.write(request)));
         }
-        return message;
-    }
-
-    /** Returns the request in the form of the previous release, if the broker has not known it and there is such a form. */
-    public static Optional<ApiMessage> fallback(PrivateRequest<?> request, ApiMessage response) {
-        return body(response) == null ? RowRequests.write(request) : Optional.empty();
+        return new DescribeConfigsRequestData().setResources(List.of(resource));
     }
 
     /**
@@ -100,14 +87,36 @@ public final class AdminEnvelope {
         Class<R> type = request.responseType();
         byte[] body = body(response);
         if (body == null) {
-            return type.cast(RowRequests.readResponse(request, response).orElseThrow(AdminEnvelope::unknown));
+            throw errorWithoutBody(response);
         }
         DescribeConfigsResult result =
                 ((DescribeConfigsResponseData) response).results().get(0);
-        check(result.errorCode(), result.errorMessage());
+        if (result.errorCode() != 0) {
+            throw error(result);
+        }
         return type == Long.class
                 ? type.cast(Long.valueOf(new String(body, UTF_8)))
                 : RecordJson.readResponse(body, type);
+    }
+
+    /**
+     * A node's listener omits the body if it refuses a request itself, such as for the size of the response. Other brokers may
+     * refuse to describe their defaults, which a node never does without a body.
+     */
+    private static ApiException errorWithoutBody(ApiMessage response) {
+        if (response instanceof DescribeConfigsResponseData it && !it.results().isEmpty()) {
+            DescribeConfigsResult result = it.results().getFirst();
+            return switch (Errors.forCode(result.errorCode())) {
+                case NONE, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST -> unknown();
+                default -> error(result);
+            };
+        }
+        return unknown();
+    }
+
+    private static ApiException error(DescribeConfigsResult result) {
+        String message = result.errorMessage();
+        return Errors.forCode(result.errorCode()).exception(message == null || message.isEmpty() ? null : message);
     }
 
     public static ApiException unknown() {
@@ -118,7 +127,7 @@ public final class AdminEnvelope {
 
     /** Returns empty for any other message. */
     public static Optional<Received> open(ApiMessage message) {
-        return reservedKey(message, PREFIX).map(name -> {
+        return requestName(message).map(name -> {
             byte[] body = body(
                     ((DescribeConfigsRequestData) message).resources().get(0).unknownTaggedFields());
             return new Received(name, body == null ? "{}".getBytes(UTF_8) : body);
@@ -158,34 +167,20 @@ public final class AdminEnvelope {
         return null;
     }
 
-    static DescribeConfigsRequestData describe(byte type, String name, List<String> keys) {
-        return new DescribeConfigsRequestData()
-                .setResources(List.of(new DescribeConfigsResource()
-                        .setResourceType(type)
-                        .setResourceName(name)
-                        .setConfigurationKeys(keys)));
-    }
-
-    /** Returns the rest of the key, if the message asks for one key of a broker that has this prefix. */
-    static Optional<String> reservedKey(ApiMessage message, String prefix) {
+    /** Returns the rest of the key, if the message asks for one reserved key of a broker. */
+    private static Optional<String> requestName(ApiMessage message) {
         if (message instanceof DescribeConfigsRequestData it
                 && it.resources().size() == 1
                 && it.resources().get(0).resourceType() == BROKER) {
             List<String> keys = it.resources().get(0).configurationKeys();
-            if (keys != null && keys.size() == 1 && keys.get(0).startsWith(prefix)) {
-                return Optional.of(keys.get(0).substring(prefix.length()));
+            if (keys != null && keys.size() == 1 && keys.get(0).startsWith(PREFIX)) {
+                return Optional.of(keys.get(0).substring(PREFIX.length()));
             }
         }
         return Optional.empty();
     }
 
-    static void check(short code, @Nullable String message) {
-        if (code != 0) {
-            throw Errors.forCode(code).exception(message == null || message.isEmpty() ? null : message);
-        }
-    }
-
-    static String fitted(String text) {
+    private static String fitted(String text) {
         return Utils.utf8Length(text) <= Short.MAX_VALUE ? text : text.substring(0, MAX_CHARS) + "...";
     }
 }

@@ -73,7 +73,7 @@ public record ClusterEvent(
         return json;
     }
 
-    /** Returns the line that nodes store and send. New fields go at its end. */
+    /** Returns the line that a node stores. New fields go at its end. */
     public String encode() {
         return Fields.join(timeMs, witness, origin.first, origin.last, type, severity.label(), node, code, message);
     }

@@ -2,11 +2,10 @@
 package io.tailrace.protocol.health;
 
 import java.util.Arrays;
-import java.util.List;
 import java.util.stream.Collectors;
 
 /** Reads and writes a line of fields with tabs between them. A reader ignores further fields at the end. */
-public final class Fields {
+final class Fields {
 
     /** Longer texts are cut, so that a line fits into a string of Kafka's protocol. */
     private static final int MAX_CHARACTERS = 2_000;
@@ -14,11 +13,11 @@ public final class Fields {
     private final String[] fields;
     private int next;
 
-    public Fields(String line) {
+    Fields(String line) {
         this.fields = line.split("\t", -1);
     }
 
-    public static String join(Object... values) {
+    static String join(Object... values) {
         return Arrays.stream(values).map(it -> plain(it.toString())).collect(Collectors.joining("\t"));
     }
 
@@ -31,30 +30,19 @@ public final class Fields {
         return plain.toString();
     }
 
-    public static String list(List<Integer> numbers) {
-        return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
-    }
-
     /** @throws IllegalArgumentException if the field is missing, as do the other readers */
-    public String text() {
+    String text() {
         if (next == fields.length) {
             throw new IllegalArgumentException("a line has only " + next + " fields");
         }
         return fields[next++];
     }
 
-    public long number() {
+    long number() {
         return Long.parseLong(text());
     }
 
-    public int integer() {
+    int integer() {
         return Integer.parseInt(text());
-    }
-
-    public List<Integer> integers() {
-        String text = text();
-        return text.isEmpty()
-                ? List.of()
-                : Arrays.stream(text.split(",")).map(Integer::valueOf).toList();
     }
 }

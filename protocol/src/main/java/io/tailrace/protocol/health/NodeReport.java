@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * One node's own problems, and its view of the cluster.
  *
- * @param version the version of its metadata, or -1 if its release reports nothing
+ * @param version the version of its metadata
  * @param ageMs 0 if its metadata is current, or else the time since it last knew that
  * @param nodes the nodes that should run
  * @param fenced those of them that the controller has fenced

@@ -12,7 +12,6 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.util.Locale;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.header.Header;
@@ -73,15 +72,13 @@ public final class DueTime {
     /**
      * Checks the headers of a new schedule, as {@link #of} does, and the limit of its delay. Only a retry may have both
      * names: it has copied a time that has passed from a delivered record, and has added a delay behind it.
-     *
-     * @param acceptsRetries returns false while a node would never deliver a record that has both names
      */
-    public static void check(Header[] headers, long nowMs, BooleanSupplier acceptsRetries) {
+    public static void check(Header[] headers, long nowMs) {
         int at = lastIndex(headers, AT);
         int after = lastIndex(headers, AFTER);
         if (at >= 0 && after >= 0) {
             boolean isRetry = at < after && of(new Header[] {headers[at]}, nowMs) <= nowMs;
-            if (!isRetry || !acceptsRetries.getAsBoolean()) {
+            if (!isRetry) {
                 throw new IllegalArgumentException("it has both " + AT + " and " + AFTER + "; remove one");
             }
         }

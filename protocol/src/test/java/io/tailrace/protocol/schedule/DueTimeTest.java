@@ -50,7 +50,7 @@ final class DueTimeTest {
                 "after=3660d | 316224000000"
             })
     void readsTheUsualForms(String header, long delayMs) {
-        DueTime.check(headers(header), NOW_MS, () -> true);
+        DueTime.check(headers(header), NOW_MS);
         assertThat(DueTime.of(headers(header), NOW_MS)).isEqualTo(NOW_MS + delayMs);
     }
 
@@ -73,25 +73,23 @@ final class DueTimeTest {
                 "in=5s | needs the header"
             })
     void namesTheCauseOfABadHeader(String header, String cause) {
-        assertThatThrownBy(() -> DueTime.check(headers(header), NOW_MS, () -> true))
-                .hasMessageContaining(cause);
+        assertThatThrownBy(() -> DueTime.check(headers(header), NOW_MS)).hasMessageContaining(cause);
     }
 
     @Test
     void theLastHeaderCountsUnlessTheNamesDiffer() {
         assertThat(DueTime.of(headers("after=1s", "after=2s"), 0)).isEqualTo(2_000);
-        assertThatThrownBy(() -> DueTime.check(headers("after=1s", "at=" + NOW_MS), NOW_MS, () -> true))
+        assertThatThrownBy(() -> DueTime.check(headers("after=1s", "at=" + NOW_MS), NOW_MS))
                 .hasMessageContaining("both");
     }
 
     @Test
     void aRetryMayAddADelayToATimeThatHasPassed() {
         Header[] retry = headers("at=" + NOW_MS, "after=1s");
-        DueTime.check(retry, NOW_MS, () -> true);
+        DueTime.check(retry, NOW_MS);
         assertThat(DueTime.of(retry, NOW_MS + 5)).isEqualTo(NOW_MS + 1_005);
 
-        assertThatThrownBy(() -> DueTime.check(retry, NOW_MS - 1, () -> true)).hasMessageContaining("both");
-        assertThatThrownBy(() -> DueTime.check(retry, NOW_MS, () -> false)).hasMessageContaining("both");
+        assertThatThrownBy(() -> DueTime.check(retry, NOW_MS - 1)).hasMessageContaining("both");
     }
 
     @Test

@@ -45,7 +45,7 @@ final class SecretChange {
         if (used.name().equals(next.name()) || next.name().equals(confirmed)) {
             return next;
         }
-        // A node declines an upload to a folder whose secret it lacks. Earlier releases do that too.
+        // A node declines an upload to a folder whose secret it lacks.
         Map<Integer, BackupCall> calls = new TreeMap<>();
         for (BrokerImage node : image.brokers().values()) {
             calls.put(node.id(), new BackupCall.UploadRanges(next.name(), 0, 0, List.of()));

@@ -161,11 +161,7 @@ record TopicRestore(BackupDependencies services, FolderCache folders, Deadlines 
         settings.putAll(request.settings());
         settings = ScheduleTopics.restored(settings);
         if (request.settings().containsKey(SchedulePause.KEY)) {
-            // The default is not stored, so that a cluster with nodes of 0.7.0 accepts it.
-            boolean isPaused = SchedulePause.of(request.settings()) != SchedulePause.NONE;
-            settings.compute(
-                    SchedulePause.KEY,
-                    (key, mark) -> isPaused ? request.settings().get(key) : null);
+            settings.put(SchedulePause.KEY, request.settings().get(SchedulePause.KEY));
         }
         if (SchedulePause.of(settings) == SchedulePause.RESTORED) {
             warnings.add(SchedulePause.afterRestore(name));

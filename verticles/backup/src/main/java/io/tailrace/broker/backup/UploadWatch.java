@@ -17,7 +17,7 @@ import java.util.function.Function;
  */
 record UploadWatch(Vertx vertx, long intervalMs, Function<UploadRanges, Future<BackupCall>> probe) {
 
-    /** Nodes of earlier releases decline with the same text. */
+    /** The controller recognizes this text, so it must stay that of the previous release. */
     static final String BUSY = "the node is busy with an earlier request";
 
     Future<BackupCall> watch(UploadRanges call, Future<BackupCall> response) {

@@ -4,7 +4,6 @@ package io.tailrace.broker.controller;
 import io.tailrace.broker.request.BrokerFeatures;
 import io.tailrace.broker.request.BrokerFeatures.Range;
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
-import io.tailrace.cluster.controller.Handovers;
 import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -55,8 +54,6 @@ public final class NodeFeatures {
         if (hasRemoteStore) {
             all.put(RemoteImage.FEATURE, new FeatureLevels((short) 0, RemoteImage.ATTACHED_LOGS, (short) 0));
         }
-        // A controller of 0.7.0 refuses a node without this feature.
-        all.put(Handovers.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));
         }

@@ -5,7 +5,6 @@ import io.tailrace.broker.outbox.Outbox;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ImportState;
 import io.tailrace.cluster.metadata.ScheduleTopics;
@@ -95,14 +94,8 @@ final class Deliverer {
     private volatile long stuckAtMs = SteadyClock.nowMs() + STUCK_MS;
     private volatile String failure = "";
 
-    /** @param mayPass whether every node can read the intent of a round that passes refused schedules */
     private record Settings(
-            long imageVersion,
-            TopicImage target,
-            Round.Route route,
-            LogConfig own,
-            LogConfig ofTarget,
-            boolean mayPass) {}
+            long imageVersion, TopicImage target, Round.Route route, LogConfig own, LogConfig ofTarget) {}
 
     private record Drop(long untilMs, Promise<Integer> dropped) {}
 
@@ -204,14 +197,9 @@ final class Deliverer {
                 return Future.succeededFuture(Optional.empty());
             }
             Settings now = settings();
-            if (now.mayPass) {
-                refusals.update(store, now.ofTarget, wallMs, SteadyClock.nowMs());
-            } else {
-                refusals.restart();
-            }
+            refusals.update(store, now.ofTarget, wallMs, SteadyClock.nowMs());
             refused = refusals.passed();
-            Round round = Round.ofDue(
-                    store, now.route, delivered, now.mayPass ? refusals : null, now.own, now.ofTarget, wallMs);
+            Round round = Round.ofDue(store, now.route, delivered, refusals, now.own, now.ofTarget, wallMs);
             if (round.all().isEmpty()) {
                 return Future.succeededFuture(Optional.empty());
             }
@@ -366,10 +354,7 @@ final class Deliverer {
                 .compose(result -> {
                     Errors error = result.error();
                     String message = Objects.requireNonNullElse(result.message(), error.name());
-                    if (error != Errors.NONE
-                            && ReleaseLevel.isReachedByAll(
-                                    ReleaseLevel.V0_8, deps.metadata().image())
-                            && refusals.onRefused(schedules, error, message, SteadyClock.nowMs())) {
+                    if (error != Errors.NONE && refusals.onRefused(schedules, error, message, SteadyClock.nowMs())) {
                         onSettled.run();
                         return Future.succeededFuture();
                     }
@@ -437,8 +422,7 @@ final class Deliverer {
                             target.name(),
                             target.partitions().size()),
                     deps.configs().apply(own()),
-                    deps.configs().apply(target),
-                    ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, image));
+                    deps.configs().apply(target));
             if (before != null
                     && !(before.ofTarget.equals(settings.ofTarget)
                             && before.target.id().equals(target.id()))) {

@@ -31,6 +31,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Cluster ports of nodes without data, each on an address of its own on loopback. */
 @EnabledOnOs(OS.LINUX) // where all of 127/8 is loopback
@@ -345,16 +347,17 @@ class ClusterFormationTest {
         Eventually.await().until(() -> first.conflict().isEmpty());
     }
 
-    @Test
-    void aNodeDoesNotStartBesideAReleaseThatIsTooOld() throws Exception {
-        PeerVerticle previous = earlierNode(1, 2);
-        previous.serve(PeerVerticle.RELEASE, request -> Future.succeededFuture(Buffer.buffer(new byte[] {0, 7, 0})));
+    /** The node of the previous release has passed its own check, which accepts level 7. */
+    @ParameterizedTest
+    @ValueSource(ints = {6, 7})
+    void aNodeDoesNotStartBesideAReleaseThatIsTooOld(int level) throws Exception {
+        earlierNode(1, 2, 8);
         ClusterFormation starting = node(3, List.of(address(1)), 0);
         await(starting.checkReleases());
 
-        earlierNode(2, 2);
+        earlierNode(2, 2, level);
 
-        assertThatThrownBy(() -> await(starting.checkReleases())).hasMessageContainingAll("Node 2", "to 0.7.0 first");
+        assertThatThrownBy(() -> await(starting.checkReleases())).hasMessageContainingAll("Node 2", "to 0.8.0 first");
     }
 
     @Test
@@ -362,12 +365,12 @@ class ClusterFormationTest {
         List<PeerAddress> all = List.of(address(1), address(2), address(3));
         ClusterFormation leader = member(1, all, "the cluster", () -> 1);
         await(leader.checkReleases());
-        PeerVerticle old = earlierNode(2, 1);
+        PeerVerticle old = earlierNode(2, 1, 7);
         Eventually.await().until(() -> leader.isTooOld(2));
 
         var join = new FormationMessages.Join(2, "directory", address(2), "the cluster", false);
         assertThatThrownBy(() -> await(old.call(address(1), PeerVerticle.JOIN, join.encode(), TIMEOUT.toMillis())))
-                .hasMessageContaining("to 0.7.0 first");
+                .hasMessageContaining("to 0.8.0 first");
         await(node(3, all, 0).checkReleases());
         assertThat(leader.refusal().isComplete()).isFalse();
 
@@ -380,14 +383,19 @@ class ClusterFormationTest {
     void aNodeStopsIfOldNodesStartLaterAndElectOneOfTheirs() throws Exception {
         ClusterFormation first = member(1, List.of(address(2)), "the cluster", () -> -1);
 
-        earlierNode(2, 2);
+        earlierNode(2, 2, 7);
 
-        assertThat(await(first.refusal())).hasMessageContaining("to 0.7.0 first");
+        assertThat(await(first.refusal())).hasMessageContaining("to 0.8.0 first");
     }
 
-    /** Opens a port that responds as a release before 0.7.0 does. */
-    private PeerVerticle earlierNode(int id, int leader) throws Exception {
+    /** Opens a port that responds as a running node of an earlier release does. One before level 7 does not name its level. */
+    private PeerVerticle earlierNode(int id, int leader, int level) throws Exception {
         PeerVerticle peers = new PeerVerticle(address(id), new PeerSecret("a secret of the test"), TLS);
+        if (level >= 7) {
+            peers.serve(
+                    PeerVerticle.RELEASE,
+                    request -> Future.succeededFuture(Buffer.buffer(new byte[] {0, (byte) level, 1})));
+        }
         peers.serve(
                 PeerVerticle.HELLO,
                 request -> Future.succeededFuture(new NodeEndpoints(id, address(id), "earlier bus " + id, true)

@@ -5,7 +5,6 @@ import io.tailrace.cluster.bus.Authority;
 import io.tailrace.cluster.bus.Authority.Proof;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.PartitionKey;
-import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.machine.MachineRunner;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -226,11 +225,6 @@ final class HostedPartitions {
     /** Returns true if the cluster has other nodes, running or not. */
     boolean hasOtherNodes() {
         return roles.image().brokers().size() > 1;
-    }
-
-    /** Returns true if no node runs the previous release. */
-    boolean isClusterUpgraded() {
-        return ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, roles.image());
     }
 
     /** Returns the configuration of a scheduling topic's target, or its own while the target is missing. */

@@ -476,7 +476,9 @@ final class PartitionReader {
         List<Read.AbortedTransaction> aborted;
         long ageMs;
         try {
-            ageMs = !isBorrowed && remote == null ? ageMs(partition, request, records) : 0;
+            ageMs = request.follower() != null && !isBorrowed && remote == null
+                    ? partition.log().ageMs(records.endOffset() - 1, SteadyClock.nowMs())
+                    : 0;
             lastStableOffset = partition.log().lastStableOffset(highWatermark);
             // The backup must know which attached transactions are committed, because their markers may be missing.
             boolean isAttached = remote != null && isolation == Isolation.LOG_END && isAttached(partition, part);
@@ -495,15 +497,6 @@ final class PartitionReader {
                 partition.startOffset(request),
                 aborted,
                 null);
-    }
-
-    /** An age hides {@code hasAllDeletions} from a follower of 0.7.0, so a compacted log has one only if retention needs it. */
-    private static long ageMs(HostedPartition partition, Read request, LogRead.Records records) {
-        PartitionLog log = partition.log();
-        return request.follower() != null
-                        && (!partition.isCompacted() || log.config().retention().countsArrival())
-                ? log.ageMs(records.endOffset() - 1, SteadyClock.nowMs())
-                : 0;
     }
 
     private static boolean isAttached(HostedPartition partition, Read.Part part) {

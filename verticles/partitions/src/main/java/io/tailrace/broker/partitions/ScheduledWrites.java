@@ -45,7 +45,7 @@ final class ScheduledWrites {
         }
         LogConfig target = all.targetConfig(partition.topic());
         long wallMs = SteadyClock.toSystemMs(nowMs);
-        Append.Result invalid = ScheduleRules.rejection(part.records(), target, wallMs, all::isClusterUpgraded, key -> {
+        Append.Result invalid = ScheduleRules.rejection(part.records(), target, wallMs, key -> {
             if (watched.containsKey(key)) {
                 touched.add(ByteBuffer.wrap(Utils.toArray(key)));
             }

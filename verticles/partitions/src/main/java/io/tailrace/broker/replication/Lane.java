@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
  */
 public record Lane(int divisor, int count, int index) {
 
-    /** The only lane of two nodes, which has all shards. Earlier releases know no other. */
+    /** The only lane of two nodes, which has all shards. */
     public static final Lane ALL = new Lane(1, 1, 0);
 
     private static final int MAX_COUNT = 8;

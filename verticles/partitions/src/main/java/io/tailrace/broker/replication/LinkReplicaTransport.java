@@ -61,7 +61,7 @@ public final class LinkReplicaTransport implements ReplicaTransport {
         @Override
         public Future<ChannelHandlerContext> connect(
                 int nodeId, Lane lane, RecvByteBufAllocator reads, long timeoutMs) {
-            // A leader of an earlier release must refuse a lane, and not take it for the follower's only connection.
+            // Nodes of 0.8.0 send and expect these two kinds of request.
             return address(nodeId)
                     .compose(to -> lane.equals(Lane.ALL)
                             ? peers.open(to, PeerVerticle.REPLICA, reads, timeoutMs)

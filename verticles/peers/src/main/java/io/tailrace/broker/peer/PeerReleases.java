@@ -35,7 +35,7 @@ final class PeerReleases {
         UNKNOWN,
         TOO_OLD,
         COMPATIBLE,
-        /** The node is compatible, and has passed the check of its own start. */
+        /** The node runs this release or a later one, and has passed the check of its own start. */
         ESTABLISHED
     }
 
@@ -136,9 +136,20 @@ final class PeerReleases {
     /** The future never fails. A node serves this request before it opens its port, unless it is older than 0.7.0. */
     private Future<Finding> ask(PeerAddress address) {
         return peers.call(address, PeerVerticle.RELEASE, Buffer.buffer(), TIMEOUT_MS)
-                .map(reply -> reply.getByte(Short.BYTES) == 1 ? Finding.ESTABLISHED : Finding.COMPATIBLE)
+                .map(PeerReleases::finding)
                 .otherwise(failure -> String.valueOf(failure.getMessage()).contains("does not serve requests")
                         ? Finding.TOO_OLD
                         : Finding.UNKNOWN);
+    }
+
+    private static Finding finding(Buffer reply) {
+        short level = reply.getShort(0);
+        if (ReleaseLevel.isTooOld(level)) {
+            return Finding.TOO_OLD;
+        }
+        // The check of the previous release accepts nodes that are too old for this one.
+        return level >= ReleaseLevel.CURRENT && reply.getByte(Short.BYTES) == 1
+                ? Finding.ESTABLISHED
+                : Finding.COMPATIBLE;
     }
 }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Sends write requests to the leader of {@code _schemas}, and retries during a leader change. Runs on the registry's
  * context.
  *
- * <p>Messages are plain buffers: a node of an earlier release would fail at an unknown codec.
+ * <p>Messages are plain buffers, which is what nodes of 0.8.0 send and expect.
  */
 final class LeaderCalls {
 

@@ -7,7 +7,6 @@ import io.tailrace.cluster.bus.ApiCall;
 import io.tailrace.protocol.admin.AdminEnvelope;
 import io.tailrace.protocol.admin.PrivateRequest;
 import io.vertx.core.Future;
-import java.util.function.Function;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -44,10 +43,7 @@ public final class NodeApis {
 
     /** Sends a request on this node's own behalf. Fails with an {@link ApiException} if the other node refuses it. */
     public <R> Future<R> ask(int node, PrivateRequest<R> request) {
-        Function<ApiMessage, Future<ApiMessage>> send = it -> ask(node, AdminEnvelope.version(it), it);
-        return send.apply(AdminEnvelope.wrap(request))
-                .compose(response ->
-                        AdminEnvelope.fallback(request, response).map(send).orElse(Future.succeededFuture(response)))
+        return ask(node, AdminEnvelope.VERSION, AdminEnvelope.wrap(request))
                 .map(response -> AdminEnvelope.read(request, response));
     }
 

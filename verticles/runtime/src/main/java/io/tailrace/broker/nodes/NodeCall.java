@@ -26,8 +26,8 @@ public sealed interface NodeCall {
      * @param lastFetchedEpoch see {@link Read.Part}
      * @param maxBytes the first batch may exceed this limit
      * @param waitMs how long to wait if there is no record
-     * @param isChecked see {@link Read}; earlier releases ignore it
-     * @param fromAnyReplica see {@link Read}; earlier releases ignore it, and respond with an error unless they lead
+     * @param isChecked see {@link Read}
+     * @param fromAnyReplica see {@link Read}
      */
     record ReadAt(
             PartitionKey partition,
@@ -89,9 +89,8 @@ public sealed interface NodeCall {
      *
      * @param request in Kafka's encoding, without a header
      * @param groups the user's groups, which ACLs may name
-     * @param clientId the user's {@code client.id}; empty if there is none, or if the sender is of an earlier release
-     * @param login the kind of login. A node of 0.7.0 sends none of the last three components, and ignores them: it
-     *     decides as it would for the same user at its own port
+     * @param clientId the user's {@code client.id}; empty if there is none
+     * @param login the {@linkplain LoginKind#text kind of login}
      */
     record AskApi(
             String principalType,

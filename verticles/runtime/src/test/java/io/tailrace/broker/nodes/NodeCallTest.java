@@ -84,17 +84,6 @@ final class NodeCallTest {
                     new TopicPartition("t", 3), new Lock(1L << 40, (1L << 40) + 5, "member", 2, 1_000, 31_000)))),
             new NodeCall.Failed("no"));
 
-    /** {@link NodeCall.AskApi} as a node of 0.7.0 has it. */
-    record EarlierAskApi(
-            String type,
-            String name,
-            String host,
-            short key,
-            short version,
-            ByteBuffer request,
-            List<String> groups,
-            String clientId) {}
-
     private static <T> T sent(Record message, Class<T> as) {
         Buffer wire = Buffer.buffer();
         RecordWire.write(message.getClass(), message, wire);
@@ -111,16 +100,11 @@ final class NodeCallTest {
     }
 
     @Test
-    void theEarlierReleaseSendsAndGetsTheNameAndTheGroups() {
-        var earlier =
-                new EarlierAskApi("User", "mira", "10.0.0.1", (short) 16, (short) 5, BYTES, List.of("staff"), "page");
-        Caller caller = new Caller("User", "mira", LoginKind.OAUTH, List.of("staff"), "mira", false);
+    void aKindOfLoginOfALaterReleaseIsUnknown() {
+        var call = new NodeCall.AskApi(
+                "User", "mira", "10.0.0.1", (short) 16, (short) 5, BYTES, List.of("staff"), "page", "new", "", false);
 
-        assertThat(sent(
-                        NodeCall.AskApi.of(caller, "10.0.0.1", "page", (short) 16, (short) 5, BYTES),
-                        EarlierAskApi.class))
-                .isEqualTo(earlier);
-        assertThat(sent(earlier, NodeCall.AskApi.class).caller())
+        assertThat(sent(call, NodeCall.AskApi.class).caller())
                 .isEqualTo(new Caller("User", "mira", LoginKind.UNKNOWN, List.of("staff"), "", false));
     }
 

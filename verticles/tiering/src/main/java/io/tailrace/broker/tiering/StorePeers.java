@@ -40,7 +40,7 @@ final class StorePeers {
         channel.serve(nodeId, call -> handler.apply(call).otherwise(false).map(Response::new));
     }
 
-    /** Returns the nodes that do not agree, or do not respond. Those of an earlier release never do. */
+    /** Returns the nodes that do not agree, or do not respond. */
     Future<List<Integer>> dissenters(Collection<Integer> nodes, Call call) {
         Map<Integer, Future<Boolean>> responses = new TreeMap<>();
         for (int node : nodes) {

@@ -19,7 +19,7 @@ record Checkpoint(Uuid viewId, Uuid sourceId, List<Place> places, boolean isBuil
 
     private static final int VERSION = 1;
 
-    /** The same fields while a {@link Fill} is open. It stops a leader of 0.7.0, which would take a missing column as null. */
+    /** The same fields while a {@link Fill} is open. Release 0.8.0 writes and expects this version then. */
     private static final int VERSION_WITH_FILL = 2;
 
     /**

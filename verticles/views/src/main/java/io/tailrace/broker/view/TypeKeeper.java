@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.view;
 
-import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerRequest.AlterConfigs;
 import io.tailrace.cluster.metadata.ControllerRequest.ConfigAlteration;
@@ -109,10 +108,6 @@ final class TypeKeeper implements SourceDecoder.Observer {
 
     private void examine() {
         if (isClosed) {
-            return;
-        }
-        if (!ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, deps.metadata().image())) {
-            retry();
             return;
         }
         sampler.apply(view).compose(this::record).onFailure(failure -> {

@@ -432,7 +432,7 @@ class SourceValuesTest {
     }
 
     @Test
-    void aStampBeginsWithTheFieldsThatThePreviousReleaseReads() {
+    void aStampBeginsWithTheFieldsThatRelease07HasStored() {
         byte[] old = {2, 4, 6, 8, 10};
 
         assertThat(Stamp.read(ByteBuffer.wrap(old))).isEqualTo(new Stamp(1, 2, 3, 4, 5, 0));

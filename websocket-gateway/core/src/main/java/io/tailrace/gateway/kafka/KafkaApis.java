@@ -5,7 +5,6 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.protocol.admin.AdminEnvelope;
 import io.tailrace.protocol.admin.PrivateRequest;
 import io.vertx.core.Future;
-import java.util.function.Function;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -28,25 +27,22 @@ public interface KafkaApis {
 
     /** Sends one of Tailrace's own requests to this node. Fails with an {@link AdminException} if it is refused. */
     default <R> Future<R> ask(Visitor visitor, PrivateRequest<R> request) {
-        return exchange(request, it -> ask(visitor, AdminEnvelope.version(it), it));
+        return result(request, ask(visitor, AdminEnvelope.VERSION, AdminEnvelope.wrap(request)));
     }
 
     /** Like {@link #ask(Visitor, PrivateRequest)}, but sends the request to the given node. */
     default <R> Future<R> askNode(int node, Visitor visitor, PrivateRequest<R> request) {
-        return exchange(request, it -> askNode(node, visitor, AdminEnvelope.version(it), it));
+        return result(request, askNode(node, visitor, AdminEnvelope.VERSION, AdminEnvelope.wrap(request)));
     }
 
-    private static <R> Future<R> exchange(PrivateRequest<R> request, Function<ApiMessage, Future<ApiMessage>> send) {
-        return send.apply(AdminEnvelope.wrap(request))
-                .compose(response ->
-                        AdminEnvelope.fallback(request, response).map(send).orElse(Future.succeededFuture(response)))
-                .map(response -> {
-                    try {
-                        return AdminEnvelope.read(request, response);
-                    } catch (ApiException refused) {
-                        throw new AdminException(Errors.forException(refused), refused.getMessage());
-                    }
-                });
+    private static <R> Future<R> result(PrivateRequest<R> request, Future<ApiMessage> asked) {
+        return asked.map(response -> {
+            try {
+                return AdminEnvelope.read(request, response);
+            } catch (ApiException refused) {
+                throw new AdminException(Errors.forException(refused), refused.getMessage());
+            }
+        });
     }
 
     /** Like {@link #ask(Visitor, short, ApiMessage)}, with a typed response. */

@@ -37,10 +37,7 @@ public record SyncGroupApi(GroupCoordinators groups, Authorizer authorizer) impl
     /** The version of the request that {@link #takeOver} builds, and of the group description inside it. */
     public static final short TAKE_OVER_VERSION = 5;
 
-    /**
-     * Returns the request by which a node gives an empty group these members. Earlier releases reject it with
-     * UNKNOWN_MEMBER_ID.
-     */
+    /** Returns the request by which a node gives an empty group these members. */
     public static SyncGroupRequestData takeOver(DescribedGroup original) {
         return new SyncGroupRequestData()
                 .setGroupId(original.groupId())

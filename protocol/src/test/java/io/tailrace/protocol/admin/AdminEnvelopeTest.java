@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.errors.NotControllerException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
@@ -48,13 +49,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 import org.junit.jupiter.api.Test;
 
-/** {@code AdminUpgradeIT} shows that these forms are those of the previous release. */
-final class RowRequestsTest {
+final class AdminEnvelopeTest {
 
     private static final ByteBuffer KEY = ByteBuffer.wrap(new byte[] {' ', -1});
 
     @Test
-    void eachRequestAndItsResponseSurviveTheirRows() {
+    void eachRequestAndItsResponseSurviveTheEnvelope() {
         Problem problem = new Problem("code", Severity.CRITICAL, 1, 7, "a message", "an effect", "a remedy");
         NodeReport report = new NodeReport(1, 2, 3, 4, List.of(1, 2), List.of(1), List.of(), 5, List.of(problem));
         ClusterEvent event =
@@ -120,14 +120,13 @@ final class RowRequestsTest {
     }
 
     private static <R> void survives(PrivateRequest<R> request, R result) {
-        ApiMessage rows = AdminEnvelope.fallback(request, ignored()).orElseThrow();
-        assertThat(RowRequests.isOne(rows)).isTrue();
-        assertThat(RowRequests.read(rows)).isEqualTo(request);
-        assertThat(AdminEnvelope.read(request, RowRequests.respond(rows, result, ApiError.NONE)))
-                .isEqualTo(result);
+        AdminEnvelope.Received received =
+                AdminEnvelope.open(AdminEnvelope.wrap(request)).orElseThrow();
+        assertThat(received.name()).isEqualTo(request.getClass().getSimpleName());
+        assertThat((Object) received.read(request.getClass())).isEqualTo(request);
         assertThat(AdminEnvelope.read(request, AdminEnvelope.respond(result))).isEqualTo(result);
-        assertThatThrownBy(() -> AdminEnvelope.read(
-                        request, RowRequests.respond(rows, null, new ApiError(Errors.NOT_CONTROLLER, "why"))))
+        assertThatThrownBy(() ->
+                        AdminEnvelope.read(request, AdminEnvelope.refuse(new ApiError(Errors.NOT_CONTROLLER, "why"))))
                 .isInstanceOf(NotControllerException.class)
                 .hasMessage("why");
     }
@@ -135,22 +134,24 @@ final class RowRequestsTest {
     @Test
     void aBrokerThatIgnoresARequestIsNeverTakenForASuccess() {
         for (PrivateRequest<?> request : List.of(new DisconnectUser("mira"), new DescribeHealth(false))) {
-            assertThatThrownBy(() -> AdminEnvelope.read(request, ignored()))
+            assertThatThrownBy(() -> AdminEnvelope.read(request, withoutBody(Errors.NONE)))
                     .isInstanceOf(UnsupportedVersionException.class)
                     .hasMessageContainingAll("another release", "finish the upgrade");
         }
     }
 
     @Test
-    void aCommandOfThePreviousReleaseLearnsWhyItIsRefused() {
-        ApiMessage backup = AdminEnvelope.describe((byte) 98, "", List.of());
-        assertThat(RowRequests.isOne(backup)).isTrue();
-        assertThatThrownBy(() -> RowRequests.read(backup)).hasMessageContaining("a later release");
+    void aRefusalOfTheListenerIsNotTakenForAnotherKindOfBroker() {
+        var request = new DescribeViews(List.of());
+
+        assertThatThrownBy(() -> AdminEnvelope.read(request, withoutBody(Errors.POLICY_VIOLATION)))
+                .isInstanceOf(PolicyViolationException.class);
+        assertThatThrownBy(() -> AdminEnvelope.read(request, withoutBody(Errors.CLUSTER_AUTHORIZATION_FAILED)))
+                .isInstanceOf(UnsupportedVersionException.class);
     }
 
-    /** Returns the response of a broker that finds no such key. */
-    private static ApiMessage ignored() {
+    private static ApiMessage withoutBody(Errors error) {
         return new DescribeConfigsResponseData()
-                .setResults(List.of(new DescribeConfigsResult().setResourceType(AdminEnvelope.BROKER)));
+                .setResults(List.of(new DescribeConfigsResult().setErrorCode(error.code())));
     }
 }
