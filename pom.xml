@@ -53,8 +53,8 @@
     <module>client/schemas</module>
     <module>test-kit</module>
     <module>bench</module>
-    <module>bench/drivers</module>
     <module>cli</module>
+    <module>bench/drivers</module>
     <module>verticles/mirror</module>
     <module>verticles/registry</module>
     <module>verticles/views</module>

@@ -171,7 +171,7 @@ class Section:
 BENCH = 'bin/tailrace bench --cores all'
 FEATURES = 'bin/tailrace bench features'
 BOTH = f'{BENCH} --peer kafka --peer kafka-durable'
-PUSH = 'bench/drivers/run --cores all --tls --peer centrifugo:$CENTRIFUGO'
+PUSH = 'bin/tailrace bench gateway --cores all --tls --peer centrifugo:$CENTRIFUGO'
 ALL_PUSH = f'{PUSH} --peer nats:$NATS'
 
 LATENCY = {
@@ -282,7 +282,7 @@ SECTIONS = {
 
 
 def is_bench(command):
-    return command.startswith(('bin/tailrace bench', 'bench/drivers/run'))
+    return command.startswith('bin/tailrace bench')
 
 
 def prints_json(command):

@@ -12,10 +12,16 @@
   </parent>
   <artifactId>tailrace-bench-drivers</artifactId>
   <name>Tailrace bench drivers</name>
-  <description>Starts Centrifugo and NATS for the bench, and speaks their protocols. No node ships it.</description>
+  <description>The commands bench features and bench gateway, with drivers for Centrifugo and NATS. No node ships it.</description>
 
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-bench</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cli</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-protocol</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version><classifier>${client.classifier}</classifier></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
+    <dependency><groupId>io.smallrye.reactive</groupId><artifactId>mutiny</artifactId></dependency>
+    <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
   </dependencies>
 </project>

@@ -21,7 +21,7 @@ if exist "%built%\tailrace.jar" goto run
 echo Building Tailrace (once, a minute or more) ...
 for %%m in (mvn.cmd) do set "maven=%%~$PATH:m"
 if not defined maven set "maven=%home%\mvnw.cmd"
-call "%maven%" -q -B -f "%home%\pom.xml" -P launcher -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true -pl verticles -am package
+call "%maven%" -q -B -f "%home%\pom.xml" -P launcher -DskipTests -Dspotless.check.skip=true -Denforcer.skip=true -pl "verticles,bench/drivers" -am package
 if errorlevel 1 exit /b 1
 
 :run
@@ -64,6 +64,8 @@ if defined collector set "collector=-XX:-UseSerialGC -XX:-UseParallelGC -XX:+Use
 set "begin="
 rem This command hashes the password of each user, and only the C2 compiler has intrinsics for SHA-2.
 if "%~1"=="apply" set "begin=-XX:TieredStopAtLevel=4"
+rem Only a checkout has this folder, with the commands "bench features" and "bench gateway".
+if "%kind%"=="bench" set begin="-Dtailrace.bench.drivers=%home%\bench\drivers\target\classes"
 if "%kind%"=="broker" call :size_broker
 rem JMX of a broker, as by Kafka's scripts: docs/reference/jmx.md.
 set "jmx="

@@ -19,6 +19,7 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-support</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-log-store</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-bench-drivers</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-smallrye</artifactId><scope>test</scope></dependency>
     <!-- For DependencyRulesTest, without Spring -->
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-spring-boot-starter</artifactId><version>${project.version}</version><scope>test</scope><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A broker distribution, either Tailrace or Apache Kafka, from which the benchmark can start nodes. */
-sealed interface Build permits TailraceNode, KafkaNode {
+public sealed interface Build permits TailraceNode, KafkaNode {
 
     /** Returns the name of this broker in the report, which applies if the user gives it none. */
     String defaultName();

@@ -65,7 +65,7 @@ public record CoreSplit(String brokers, String load, String description) {
     }
 
     /** Returns the {@code taskset} arguments to put before a broker's command, or none if the broker is not pinned. */
-    List<String> prefix() {
+    public List<String> prefix() {
         return brokers.isEmpty() ? List.of() : List.of("taskset", "-c", brokers);
     }
 
@@ -73,7 +73,7 @@ public record CoreSplit(String brokers, String load, String description) {
      * Pins all current and future threads of this process, the load generator, to the cores that the brokers do not
      * use.
      */
-    void pinLoad() throws IOException, InterruptedException {
+    public void pinLoad() throws IOException, InterruptedException {
         if (load.isEmpty()) {
             return;
         }

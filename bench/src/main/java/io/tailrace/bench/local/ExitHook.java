@@ -7,14 +7,14 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 
 /** Runs a cleanup when the JVM exits, so that a bench that is interrupted leaves no process and no file. */
-final class ExitHook implements AutoCloseable {
+public final class ExitHook implements AutoCloseable {
 
     private final Cleanup cleanup;
     private final Path folder;
     private final Thread thread = new Thread(this::cleanUp, "bench-cleaner");
 
     /** Registers the shutdown hook. If the cleanup fails, its error says that files may be left in {@code folder}. */
-    ExitHook(Cleanup cleanup, Path folder) {
+    public ExitHook(Cleanup cleanup, Path folder) {
         this.cleanup = cleanup;
         this.folder = folder;
         Runtime.getRuntime().addShutdownHook(thread);

@@ -21,9 +21,9 @@ import java.util.stream.IntStream;
  *     simulated
  * @param tls true if the nodes also listen for TLS clients
  */
-record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
+public record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
 
-    static final String HOST = "127.0.0.1";
+    public static final String HOST = "127.0.0.1";
 
     /**
      * The address of the proxies that add network delay between nodes. Each proxy listens on the same port number as
@@ -48,7 +48,7 @@ record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
      * @param taken the first ports of the blocks that are reserved for other clusters, which may not have started yet;
      *     the new blocks are added to it
      */
-    static Layout find(int nodes, String peerHost, boolean tls, Set<Integer> taken) throws IOException {
+    public static Layout find(int nodes, String peerHost, boolean tls, Set<Integer> taken) throws IOException {
         List<Integer> firstPorts = new ArrayList<>();
         for (int attempt = 0; firstPorts.size() < nodes; attempt++) {
             if (attempt == 1000) {
@@ -70,11 +70,11 @@ record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
         }
     }
 
-    List<Integer> ids() {
+    public List<Integer> ids() {
         return IntStream.rangeClosed(1, firstPorts.size()).boxed().toList();
     }
 
-    boolean isCluster() {
+    public boolean isCluster() {
         return firstPorts.size() > 1;
     }
 
@@ -96,7 +96,7 @@ record Layout(List<Integer> firstPorts, String peerHost, boolean tls) {
         return "PLAINTEXT://" + plainAddress(id) + (tls ? ",SSL://" + tlsAddress(id) : "");
     }
 
-    String bootstrap() {
+    public String bootstrap() {
         return join(id -> tls ? tlsAddress(id) : plainAddress(id));
     }
 

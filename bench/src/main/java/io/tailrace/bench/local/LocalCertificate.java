@@ -25,7 +25,7 @@ public record LocalCertificate(Path store, Path pem, TrustManagerFactory trusted
     private static final String ALIAS = "bench";
 
     /** Returns the certificate that is stored in {@code folder}, and creates it if it is missing. */
-    static LocalCertificate in(Path folder) throws IOException, InterruptedException {
+    public static LocalCertificate in(Path folder) throws IOException, InterruptedException {
         Path store = folder.resolve("tls.p12");
         if (!Files.exists(store)) {
             List<String> command = new ArrayList<>(List.of(
@@ -59,7 +59,7 @@ public record LocalCertificate(Path store, Path pem, TrustManagerFactory trusted
     }
 
     /** Returns Kafka's settings for a {@code keystore} or {@code truststore} with this certificate. */
-    Map<String, String> settings(String kind) {
+    public Map<String, String> settings(String kind) {
         String prefix = "ssl." + kind;
         return Map.of(
                 prefix + ".type", "PKCS12", prefix + ".location", store.toString(), prefix + ".password", PASSWORD);

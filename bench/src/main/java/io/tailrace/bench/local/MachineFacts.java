@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** Describes the test environment for the report. */
-final class MachineFacts {
+public final class MachineFacts {
 
     private static final int SYNCS = 500;
     private static final int SYNCED_BYTES = 4096;
@@ -22,7 +22,7 @@ final class MachineFacts {
     private MachineFacts() {}
 
     /** Describes the cores, memory, operating system and Java version. */
-    static String machine() throws IOException {
+    public static String machine() throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
         return String.join(
                 ", ",
@@ -53,7 +53,7 @@ final class MachineFacts {
     }
 
     /** Describes a directory's file system for the report, with the measured time of an fdatasync of 4 KiB. */
-    static String disk(Path folder) throws IOException {
+    public static String disk(Path folder) throws IOException {
         Path file = folder.resolve("synced");
         long[] tookNs = new long[SYNCS];
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

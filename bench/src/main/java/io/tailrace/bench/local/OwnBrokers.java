@@ -290,7 +290,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         return started.stream().map(StartedBroker::pid).toList();
     }
 
-    static String lastLines(Path node) throws IOException {
+    public static String lastLines(Path node) throws IOException {
         List<String> lines = Files.readAllLines(node.resolve("log"));
         return String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size()));
     }
@@ -308,7 +308,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         exitHook.close();
     }
 
-    static void deleteFolder(Path folder) throws IOException {
+    public static void deleteFolder(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);

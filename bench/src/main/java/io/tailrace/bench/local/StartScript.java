@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Builds the shell command for {@link io.tailrace.bench.Target#startCommand}. */
-final class StartScript {
+public final class StartScript {
 
     private StartScript() {}
 
@@ -17,7 +17,7 @@ final class StartScript {
      * @param fresh a shell command that initializes the empty {@code data} directory, or an empty string if the broker
      *     does that itself
      */
-    static String of(Path folder, String fresh, List<String> command) {
+    public static String of(Path folder, String fresh, List<String> command) {
         return "cd " + quoted(folder.toString())
                 + " && { [ \"${KEEP:-}\" = 1 ] || { rm -rf data" + (fresh.isEmpty() ? "" : " && " + fresh)
                 + "; }; } && {"

@@ -98,10 +98,6 @@ public record TailraceNode(String program, Path home, boolean isUnsynced) implem
         return build + (isUnsynced ? ", but it does not sync appends or use TLS between nodes" : "");
     }
 
-    public boolean hasSources() {
-        return Files.exists(home.resolve("pom.xml"));
-    }
-
     private boolean isInHome() {
         return !program.contains(File.pathSeparator)
                 && Path.of(program).toAbsolutePath().startsWith(home);

@@ -13,6 +13,7 @@ import io.tailrace.cli.parser.CommandSpec;
 import io.tailrace.cli.parser.Invocation;
 import io.tailrace.cli.parser.MisuseException;
 import io.tailrace.cli.parser.Option;
+import io.tailrace.cli.parser.Parser;
 import io.tailrace.cli.shared.Failures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,7 +32,9 @@ import java.util.stream.Stream;
 /** {@code tailrace bench}: runs the same load on several brokers in turn, and reports medians and ratios. */
 public final class BenchCommand {
 
-    static final String DEFAULT_ADDRESS = "localhost:9092";
+    public static final String DEFAULT_ADDRESS = "localhost:9092";
+
+    private static final List<String> CHECKOUT_COMMANDS = List.of("features", "gateway");
 
     /** The options that are valid only when the benchmark starts the brokers itself. */
     private static final List<String> OWN_OPTIONS =
@@ -43,7 +46,8 @@ public final class BenchCommand {
                     + ". If there is none, or with --peer, it starts all brokers on free ports, empty disks and"
                     + " cores of their own, and removes them at the end. The brokers take turns in each round, so"
                     + " that background noise affects all of them. With a pid, it also measures the CPU, memory"
-                    + " and open files of that process.";
+                    + " and open files of that process. A checkout of the repository also has 'bench features' and"
+                    + " 'bench gateway'.";
 
     private final Invocation call;
 
@@ -51,9 +55,21 @@ public final class BenchCommand {
         this.call = call;
     }
 
-    /** Returns the definitions of the command {@code bench} and its subcommands. */
-    public static List<CommandSpec> specs() {
-        return List.of(spec(), GatewayBenchCommand.spec(), FeatureBenchCommand.spec());
+    /**
+     * Returns the definitions of the command {@code bench} and, in a checkout, of its subcommands.
+     *
+     * @throws MisuseException if the command line names a subcommand that this installation lacks
+     */
+    public static List<CommandSpec> specs(List<String> typed) throws IOException {
+        CommandSpec plain = spec();
+        List<CommandSpec> others = CheckoutCommand.load();
+        for (String word : Parser.words(typed, plain.options())) {
+            if (others.isEmpty() && CHECKOUT_COMMANDS.contains(word)) {
+                throw new MisuseException(
+                        "bench " + word + " needs a checkout of Tailrace's repository; run its bin/tailrace instead");
+            }
+        }
+        return Stream.concat(Stream.of(plain), others.stream()).toList();
     }
 
     private static CommandSpec spec() {
@@ -155,7 +171,7 @@ public final class BenchCommand {
         return 0;
     }
 
-    static void checkFolder(Path folder) {
+    public static void checkFolder(Path folder) {
         if (!Files.isDirectory(folder)) {
             throw new IllegalArgumentException("there is no folder " + folder);
         }
@@ -212,12 +228,12 @@ public final class BenchCommand {
         }
     }
 
-    static Path dataParent(Invocation call) {
+    public static Path dataParent(Invocation call) {
         return Path.of(call.value("--dir")
                 .orElse(Files.isDirectory(Path.of("/var/tmp")) ? "/var/tmp" : System.getProperty("java.io.tmpdir")));
     }
 
-    static List<String> peers(Invocation call) {
+    public static List<String> peers(Invocation call) {
         return call.has("--peer")
                 ? call.all("--peer").stream().filter(it -> !it.equals("none")).toList()
                 : List.of(OwnBrokers.KAFKA);
@@ -248,7 +264,7 @@ public final class BenchCommand {
         }
     }
 
-    static List<Long> numbers(Invocation call, String option) {
+    public static List<Long> numbers(Invocation call, String option) {
         return call.items(option).stream()
                 .map(it -> Invocation.number(option, it))
                 .toList();
@@ -287,7 +303,7 @@ public final class BenchCommand {
         return BenchPage.markdown(result.comparison(), typed("bench", call), facts);
     }
 
-    static String typed(String command, Invocation call) {
+    public static String typed(String command, Invocation call) {
         StringBuilder line = new StringBuilder("bin/tailrace " + command);
         call.options()
                 .forEach((name, values) -> values.forEach(

@@ -32,7 +32,7 @@ public final class Commands {
     private Commands() {}
 
     /** Creates the verbs on demand, so that a start does not load the classes of the others. */
-    private static List<CommandSpec> specs(String subject) {
+    private static List<CommandSpec> specs(String subject, List<String> typed) throws IOException {
         return switch (subject) {
             case "start" -> List.of(StartCommand.spec());
             case "stop" ->
@@ -46,7 +46,7 @@ public final class Commands {
             case "recover" -> List.of(RecoverCommand.spec());
             case "set-aside" -> SetAsideCommand.specs();
             case "tiering" -> List.of(StoreListCommand.spec());
-            case "bench" -> BenchCommand.specs();
+            case "bench" -> BenchCommand.specs(typed);
             case "warm-up" ->
                 List.of(new CommandSpec(
                         "warm-up",
@@ -67,7 +67,7 @@ public final class Commands {
                 all.add("--help");
             }
             subject = Parser.words(all, COMMON).getFirst();
-            List<CommandSpec> specs = specs(subject);
+            List<CommandSpec> specs = specs(subject, all);
             Parser.Parsed parsed = Parser.withoutAliases(specs, COMMON).parse(all);
             if (Help.printIfAsked(parsed, specs, COMMON, ClientCommands::version, out)) {
                 return 0;

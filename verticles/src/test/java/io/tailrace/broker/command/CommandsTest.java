@@ -49,13 +49,9 @@ final class CommandsTest {
             start --overide a=1      | did you mean --override?
             start now                | takes nothing more, not 'now'
             restore list             | takes nothing more, not 'list'
-            bench gateway --pid abc  | --pid needs a number, not 'abc'
-            bench gateway --rate x   | --rate needs a number, not 'x'
-            bench gateway --rounds 2 | --rounds needs --peer
-            bench gateway --peer nats:nats-server  | in a checkout, run bench/drivers/run
-            bench gateway --peer none --pid 1      | --pid is for a running broker
-            bench gateway --peer none --only quiet | no workload 'quiet' with --peer
-            bench gateway --peer none --clients 0  | --clients and --rounds must be above 0
+            bench gateway --rate 5   | bench gateway needs a checkout
+            help bench features      | bench features needs a checkout
+            bench --dir gateway      | there is no folder gateway
             """)
     void namesTheMistake(String line, String expected) {
         assertThat(Commands.run(out, out, line.split(" "))).isEqualTo(2);
@@ -122,7 +118,6 @@ final class CommandsTest {
             help stop          | Stops the brokers
             restore -h         | --from PLACE
             bench --help=true  | --against-pid
-            help bench gateway | --full-rate
             """)
     void printsHelp(String line, String expected) {
         assertThat(Commands.run(out, out, line.split(" "))).isZero();

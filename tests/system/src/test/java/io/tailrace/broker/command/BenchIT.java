@@ -4,8 +4,10 @@ package io.tailrace.broker.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.NodeJvm;
+import io.tailrace.cli.bench.CheckoutCommand;
+import io.tailrace.cli.bench.checkout.FeatureBenchCommand;
 import io.tailrace.support.Command;
-import java.io.IOException;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,8 +24,11 @@ class BenchIT {
     @TempDir
     private Path dir;
 
-    private String bench(String... words) throws IOException, InterruptedException {
+    private String bench(String... words) throws Exception {
         List<String> command = new ArrayList<>(NodeJvm.tailrace(NodeJvm.SMALL));
+        URL drivers =
+                FeatureBenchCommand.class.getProtectionDomain().getCodeSource().getLocation();
+        command.add(1, "-D" + CheckoutCommand.CLASSES_PROPERTY + "=" + Path.of(drivers.toURI()));
         command.add("bench");
         command.addAll(List.of(words));
         Command.Result result = Command.of(command).run();

@@ -3,6 +3,10 @@ package io.tailrace.broker.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.bench.features.FeatureBench;
+import io.tailrace.bench.gateway.GatewayBench;
+import io.tailrace.bench.gateway.peers.PeerBench;
+import io.tailrace.cli.bench.checkout.GatewayBenchCommand;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -20,10 +24,7 @@ class PackagedJarIT {
     @ParameterizedTest
     @ValueSource(strings = {"AwaitForSignal", "Daemon", "Daemon$Builder", "LogUtils", "JmxRegister"})
     void hasTheStandInsBeforeTheClassesOfRatis(String name) throws IOException, ClassNotFoundException {
-        String jar = System.getProperty("tailrace.test.jar", "");
-        Assumptions.assumeFalse(jar.isEmpty(), "nothing is packaged");
-        URL[] packaged = {Path.of(jar).toUri().toURL()};
-        try (URLClassLoader node = new URLClassLoader(packaged, ClassLoader.getPlatformClassLoader())) {
+        try (URLClassLoader node = node()) {
             Class<?> loaded = node.loadClass("org.apache.ratis.util." + name);
 
             assertThat(loaded.getProtectionDomain()
@@ -36,5 +37,22 @@ class PackagedJarIT {
                     .as("Ratis' other classes are in the jar of that name")
                     .contains("ratis-common");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {FeatureBench.class, GatewayBench.class, PeerBench.class, GatewayBenchCommand.class})
+    void lacksTheBenchmarksOfACheckout(Class<?> type) throws IOException {
+        try (URLClassLoader node = node()) {
+            assertThat(node.findResource("io/tailrace/bench/Bench.class")).isNotNull();
+            assertThat(node.findResource(type.getName().replace('.', '/') + ".class"))
+                    .isNull();
+        }
+    }
+
+    private static URLClassLoader node() throws IOException {
+        String jar = System.getProperty("tailrace.test.jar", "");
+        Assumptions.assumeFalse(jar.isEmpty(), "nothing is packaged");
+        URL[] packaged = {Path.of(jar).toUri().toURL()};
+        return new URLClassLoader(packaged, ClassLoader.getPlatformClassLoader());
     }
 }

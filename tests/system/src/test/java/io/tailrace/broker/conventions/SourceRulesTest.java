@@ -212,6 +212,7 @@ final class SourceRulesTest {
         return source.isIn(
                 "cli/src/main/java/io/tailrace/cli/",
                 "bench/src/main/",
+                "bench/drivers/src/main/",
                 "examples/java/src/main/",
                 "verticles/src/main/java/io/tailrace/broker/Main",
                 "verticles/src/main/java/io/tailrace/broker/command/",
