@@ -13,6 +13,7 @@ import io.tailrace.support.Http;
 import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +27,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
@@ -34,8 +36,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Moves the only replica of a view and of a scheduling topic to another node. With {@code tailrace.full}, each has a million rows, and
- * the new leader must have done most of its work before it leads. Small stores cost too little for that comparison.
+ * Moves the only replica of a view and of a scheduling topic to another node. Small stores are built too fast to observe, so the test
+ * prevents their build until it has seen the move wait. With {@code tailrace.full}, each has a million rows, and the new leader must
+ * have done most of its work before it leads.
  *
  * <p>It prints what a page and a consumer notice of these moves, and of changes of leader between replicas that have their stores. The
  * first of these goes to a node that has never led either, because a JVM is slow in its first use of any code.
@@ -51,6 +54,7 @@ final class MovedStoresIT {
 
     private final int port = FreePorts.one();
     private int probedTenant = TENANTS;
+    private int deliveries;
 
     @Test
     void theNewLeaderHasBuiltItsStoresBeforeItLeads(@TempDir Path dir) throws Throwable {
@@ -77,11 +81,11 @@ final class MovedStoresIT {
                 }
                 producer.flush();
                 Eventually.await().atMost(PATIENCE).untilAsserted(this::openTable);
-                deliver(cluster, producer, "before");
+                deliver(cluster, producer);
 
                 measure(cluster, producer, "the moves", () -> {
-                    move(cluster, admin, "tickets", this::openTable);
-                    move(cluster, admin, "timers", () -> deliver(cluster, producer, "after"));
+                    move(cluster, admin, "tickets", "view", this::openTable);
+                    move(cluster, admin, "timers", "schedules", () -> deliver(cluster, producer));
                 });
                 STORED.forEach(topic -> reassign(admin, topic, 2, 3));
                 if (TestOptions.isFull()) {
@@ -170,10 +174,15 @@ final class MovedStoresIT {
         return socket;
     }
 
-    private static void move(ClusterProcesses cluster, Admin admin, String topic, ThrowingRunnable use)
-            throws Exception {
+    private static void move(
+            ClusterProcesses cluster, Admin admin, String topic, String storeKind, ThrowingRunnable use)
+            throws Throwable {
         Duration atStart = cluster.cpu(2);
-        reassign(admin, topic, 2);
+        if (TestOptions.isFull()) {
+            reassign(admin, topic, 2);
+        } else {
+            reassignWhileTheStoreIsBlocked(cluster, admin, topic, storeKind, use);
+        }
         // This ends long before the wait for a store times out, so the node must have reported its store.
         Eventually.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(100)).until(() -> leads(admin, topic, 2));
         Duration atChange = cluster.cpu(2);
@@ -189,6 +198,35 @@ final class MovedStoresIT {
         }
     }
 
+    /** A file in the place of the store's directory keeps node 2 from building it. Node 1 must lead and serve until that file is gone. */
+    private static void reassignWhileTheStoreIsBlocked(
+            ClusterProcesses cluster, Admin admin, String topic, String storeKind, ThrowingRunnable use)
+            throws Throwable {
+        Path stores = Files.createDirectories(cluster.data(2).resolve("stores"));
+        Path obstacle = Files.createFile(stores.resolve(
+                storeKind + "." + ClusterProcesses.describe(admin, topic).topicId() + ".0"));
+        reassign(admin, topic, 2);
+        cluster.eventually(() -> {
+            assertThat(cluster.printed(2)).anyMatch(it -> it.contains("the store of " + topic + "-0 is failing"));
+            assertThat(ClusterProcesses.describe(admin, topic)
+                            .partitions()
+                            .getFirst()
+                            .isr())
+                    .extracting(Node::id)
+                    .contains(2);
+        });
+
+        // The move of a topic without stores would end as soon as the new replica is in sync.
+        assertThat(leads(admin, topic, 1))
+                .as("node 1 leads %s while node 2 has no store", topic)
+                .isTrue();
+        use.run();
+        assertThat(leads(admin, topic, 1))
+                .as("node 1 still leads %s after it has served", topic)
+                .isTrue();
+        Files.delete(obstacle);
+    }
+
     /** Returns when a new table is live, and has the source's last row. */
     private void openTable() throws Exception {
         int tenant = TENANTS - 1;
@@ -202,8 +240,8 @@ final class MovedStoresIT {
     }
 
     /** Returns when a schedule that is due now has arrived. */
-    private static void deliver(ClusterProcesses cluster, KafkaProducer<String, String> producer, String key)
-            throws Exception {
+    private void deliver(ClusterProcesses cluster, KafkaProducer<String, String> producer) throws Exception {
+        String key = "due" + deliveries++;
         producer.send(Schedules.at(Instant.now(), new ProducerRecord<>("timers", key, "due")))
                 .get();
         Eventually.await().atMost(PATIENCE).until(() -> cluster.clients().readAll("orders", 1).stream()
