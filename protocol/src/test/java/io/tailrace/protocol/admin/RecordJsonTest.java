@@ -89,7 +89,8 @@ public final class RecordJsonTest {
     @Test
     void aMessageDoesNotQuoteTheBody() {
         assertThatThrownBy(() -> RecordJson.readRequest(json("{'text':secret}"), Part.class))
-                .hasMessageNotContaining("secret");
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage("the body is malformed JSON, or has too many values");
     }
 
     @Test

@@ -143,6 +143,10 @@ final class StreamRulesIT {
                         .put("s", TEXT, "")
                         .statusCode())
                 .isEqualTo(403);
+        try (Admin admin = node.admin()) {
+            // The right to write includes the right to describe, so the list would show the topic.
+            assertThat(admin.listTopics().names().get()).doesNotContain("uncreated");
+        }
     }
 
     private static AclBinding onCluster(AclOperation operation, AclPermissionType permission) {
