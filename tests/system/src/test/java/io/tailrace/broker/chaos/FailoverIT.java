@@ -33,12 +33,16 @@ import org.apache.kafka.common.serialization.ByteBufferSerializer;
 import org.apache.kafka.common.serialization.VoidSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * How long clients wait when the leader of their partition is killed or paused: the longest time between two acknowledgements,
  * and between two records read. Or when all nodes are killed at once: from their start until a record is acknowledged, and one
  * read. The times are printed but not asserted, as they depend on the machine. The test asserts that nothing is lost.
+ *
+ * <p>Only {@code bin/chaos failover} runs it, because {@link ChaosIT} checks the same rules in every build.
  */
+@EnabledIfSystemProperty(named = "tailrace.chaos.failover", matches = "true")
 @Tag("cluster")
 @RunsAlone
 class FailoverIT {
