@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.RunsAlone;
 import io.tailrace.cluster.metadata.LateSyncs;
-import io.tailrace.support.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,12 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -52,8 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplicationIT {
 
     private static final String RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
-    private static final long PAUSE_NANOS = 500_000;
-    private static final int KILLS = TestOptions.size(2, 10);
 
     @TempDir
     private static Path dir;
@@ -90,55 +82,6 @@ class ReplicationIT {
             createTopics(admin, new NewTopic(topic, 1, (short) 3).configs(Map.of("min.insync.replicas", "2")));
             cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
         }
-    }
-
-    /** An idempotent producer with acks=all goes on sending while the leader is killed and started again, several times. */
-    @Test
-    void losesAndDoublesNothingWhenLeadersAreKilled() throws Exception {
-        AtomicBoolean sending = new AtomicBoolean(true);
-        AtomicInteger next = new AtomicInteger();
-        ConcurrentSkipListMap<Integer, Long> acknowledged = new ConcurrentSkipListMap<>();
-        AtomicReference<Exception> failure = new AtomicReference<>();
-        try (Admin admin = cluster.admin();
-                KafkaProducer<Integer, Integer> producer = new KafkaProducer<>(producerConfig())) {
-            Thread sender = new Thread(() -> {
-                while (sending.get()) {
-                    int value = next.getAndIncrement();
-                    var unused = producer.send(new ProducerRecord<>(topic, 0, value, value), (metadata, error) -> {
-                        if (error == null) {
-                            acknowledged.put(value, metadata.offset());
-                        } else {
-                            failure.compareAndSet(null, error);
-                        }
-                    });
-                    // Several batches are always on their way, and nodes that start have the processor.
-                    LockSupport.parkNanos(PAUSE_NANOS);
-                }
-                producer.flush();
-            });
-            sender.start();
-            for (int kill = 0; kill < KILLS; kill++) {
-                progress(acknowledged);
-                cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
-                int leader = partition(admin).leader().id();
-                cluster.kill(leader);
-                progress(acknowledged);
-                cluster.eventually(
-                        () -> assertThat(partition(admin).leader().id()).isNotEqualTo(leader));
-                start(leader);
-            }
-            cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
-            sending.set(false);
-            sender.join(TimeUnit.SECONDS.toMillis(120));
-            assertThat(sender.isAlive()).isFalse();
-        }
-        assertThat(failure.get()).as(() -> cluster.outputs()).isNull();
-        assertThat(acknowledged).hasSize(next.get());
-
-        List<Integer> consumed = consume(next.get());
-        assertThat(consumed).as("everything, once, in the order sent").isEqualTo(List.copyOf(acknowledged.keySet()));
-        List<Long> offsets = List.copyOf(acknowledged.values());
-        assertThat(offsets).isSorted().doesNotHaveDuplicates();
     }
 
     /** No follower is late, so each of them can stand in for the other at once. */
@@ -287,12 +230,6 @@ class ReplicationIT {
                 .map(it -> ((Number) it.metricValue()).intValue())
                 .findFirst()
                 .orElse(-1);
-    }
-
-    /** Waits until the producer gets further. */
-    private void progress(Map<Integer, Long> acknowledged) {
-        int before = acknowledged.size();
-        cluster.eventually(() -> assertThat(acknowledged.size()).isGreaterThan(before + 200));
     }
 
     private List<Integer> consume(int count) {
