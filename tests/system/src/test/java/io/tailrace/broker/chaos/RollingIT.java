@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
@@ -35,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Ordinary operations on a cluster, which a stock producer and consumer must not notice. Every node is restarted in turn, and one
- * is added. Another's partitions move to it with Apache Kafka's own tool and a throttle, and that node is removed. At the end all nodes stop
- * together. None of this may log a warning.
+ * is added. Another's partitions move to it with Apache Kafka's own tool and a throttle, and that node is removed, so that its vote in
+ * the metadata log passes on. At the end all nodes stop together. None of this may log a warning.
  *
  * <p>Small in the build; {@code bin/chaos rolling --nodes 5 --partitions 2000} for more.
  */
@@ -85,7 +86,9 @@ class RollingIT {
                                 TIMEOUT, () -> assertThat(described()).allSatisfy(it -> assertThat(it.leader())
                                         .isEqualTo(it.replicas().getFirst()))));
                 grow(load);
+                List<Integer> earlierVoters = voters();
                 shrink(load);
+                assertTheVoteHasPassedOn(earlierVoters, load);
                 load.finish();
                 System.out.println(
                         "rolling: " + load.acknowledgements() + " records acknowledged and read, none missed");
@@ -151,6 +154,9 @@ class RollingIT {
         assertThat(get(admin.describeTopics(allTopics()).allTopicNames()).values())
                 .allSatisfy(topic -> assertThat(topic.partitions())
                         .allSatisfy(it -> assertThat(ids(it.replicas())).doesNotContain(LEAVING)));
+        cluster.eventually(TIMEOUT, () -> assertThat(partitions)
+                .allSatisfy(it ->
+                        assertThat(cluster.data(LEAVING).resolve(it.toString())).doesNotExist()));
     }
 
     /** The new node receives nothing by itself: the plan is made from where replicas are now. */
@@ -175,6 +181,27 @@ class RollingIT {
             awaitWhole();
         });
         awaitProgress(load);
+    }
+
+    /** While one more of the earlier voters is stopped, a topic can be created only if the new voter counts. */
+    private void assertTheVoteHasPassedOn(List<Integer> earlierVoters, RollingLoad load) throws Exception {
+        cluster.eventually(
+                TIMEOUT, () -> assertThat(voters()).hasSameSizeAs(earlierVoters).doesNotContain(LEAVING));
+        int stopped =
+                voters().stream().filter(earlierVoters::contains).findFirst().orElseThrow();
+        timed("node " + stopped + " restarted beside the new voter", load, () -> {
+            cluster.stop(stopped);
+            get(admin.createTopics(List.of(new NewTopic("after", 1, (short) 2))).all());
+            start(stopped);
+            awaitWhole();
+        });
+        awaitProgress(load);
+    }
+
+    private List<Integer> voters() throws Exception {
+        return get(admin.describeMetadataQuorum().quorumInfo()).voters().stream()
+                .map(QuorumInfo.ReplicaState::replicaId)
+                .toList();
     }
 
     private void assertBundleLacksStoppedNode() throws Exception {

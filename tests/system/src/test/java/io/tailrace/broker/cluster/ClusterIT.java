@@ -5,26 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.RunsAlone;
-import io.tailrace.broker.StockClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.QuorumInfo;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -198,62 +190,6 @@ class ClusterIT {
                     .containsExactly(1, 2, 3));
             create(admin, "wide", 3, 3);
             assertThat(ClusterProcesses.describe(admin, "wide").partitions()).hasSize(3);
-        }
-    }
-
-    /** A fourth node comes, a partition moves to it, and a voter that is gone for good is taken out: the fourth votes in its place. */
-    @Test
-    void aPartitionMovesAndANodeIsDecommissioned() throws Exception {
-        cluster.close();
-        cluster = new ClusterProcesses(dir, 4);
-        for (int node = 1; node <= 3; node++) {
-            cluster.start(node, "cluster.begin.nodes", "3");
-        }
-        allThere(1, 2, 3);
-        cluster.start(4);
-        allThere(1, 2, 3, 4);
-        TopicPartition moving = new TopicPartition("moving", 0);
-        try (Admin admin = cluster.admin(1, 3, 4);
-                KafkaProducer<byte[], byte[]> producer =
-                        StockClients.at(cluster.address(1)).producer("acks", "all")) {
-            get(admin.createTopics(List.of(new NewTopic("moving", Map.of(0, List.of(1, 2)))))
-                    .all());
-            for (int i = 0; i < 50; i++) {
-                producer.send(new ProducerRecord<>("moving", new byte[1_000])).get(60, TimeUnit.SECONDS);
-            }
-            get(admin.alterPartitionReassignments(
-                            Map.of(moving, Optional.of(new NewPartitionReassignment(List.of(4, 3)))))
-                    .all());
-            cluster.eventually(() -> {
-                assertThat(get(admin.listPartitionReassignments().reassignments()))
-                        .isEmpty();
-                assertThat(ClusterProcesses.describe(admin, "moving")
-                                .partitions()
-                                .get(0)
-                                .replicas())
-                        .extracting(Node::id)
-                        .containsExactly(4, 3);
-            });
-            cluster.eventually(
-                    () -> assertThat(cluster.data(1).resolve("moving-0")).doesNotExist());
-            cluster.eventually(
-                    () -> assertThat(cluster.data(2).resolve("moving-0")).doesNotExist());
-            producer.send(new ProducerRecord<>("moving", new byte[1_000])).get(60, TimeUnit.SECONDS);
-            assertThat(get(admin.listOffsets(Map.of(moving, OffsetSpec.latest()))
-                                    .partitionResult(moving))
-                            .offset())
-                    .isEqualTo(51);
-
-            cluster.kill(2);
-            get(admin.unregisterBroker(2).all());
-            cluster.eventually(() -> assertThat(nodes(admin)).containsExactly(1, 3, 4));
-            cluster.eventually(() -> assertThat(
-                            get(admin.describeMetadataQuorum().quorumInfo()).voters())
-                    .extracting(QuorumInfo.ReplicaState::replicaId)
-                    .containsExactly(1, 3, 4));
-            // The one that took its place counts: without it there would be no majority now.
-            cluster.kill(1);
-            cluster.eventually(() -> create(admin, "after-" + System.nanoTime(), 1, 2)); // one that was begun exists
         }
     }
 }
