@@ -4,12 +4,14 @@ package io.tailrace.broker.foreign;
 import io.tailrace.broker.BrokerFixture;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** Stock Java consumers of either protocol whose processes are killed: the others take over from the last commit. */
+/**
+ * Stock Java consumers of the consumer protocol whose processes are killed: the others take over from the last commit. Classic members
+ * can vanish without a process of their own, and do so in {@code GroupsIT}.
+ */
 @Timeout(600)
 @Tag("cluster")
 final class KilledMembersIT {
@@ -17,12 +19,10 @@ final class KilledMembersIT {
     @TempDir
     static Path dir;
 
-    @ParameterizedTest
-    @EnumSource(names = {"JAVA_CLASSIC", "JAVA_CONSUMER"})
-    void othersResumeFromTheOffsetsThatAKilledMemberCommitted(ProcessFleet.Client client) throws Exception {
-        Path home = dir.resolve(client.name());
+    @Test
+    void othersResumeFromTheOffsetsThatAKilledMemberCommitted() throws Exception {
         try (BrokerFixture node = BrokerFixture.start(
-                        home.resolve("data"),
+                        dir.resolve("data"),
                         "http.port",
                         "0",
                         "group.consumer.heartbeat.interval.ms",
@@ -33,7 +33,7 @@ final class KilledMembersIT {
                         "10000",
                         "group.consumer.min.session.timeout.ms",
                         "10000");
-                ProcessFleet fleet = new ProcessFleet(client, node, home, 6)) {
+                ProcessFleet fleet = new ProcessFleet(ProcessFleet.Client.JAVA, node, dir, 6)) {
             fleet.join(3);
             fleet.untilShared("all have joined");
             fleet.kill(1);

@@ -10,7 +10,6 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -27,19 +26,19 @@ public final class MemberProcess {
 
     private MemberProcess() {}
 
-    /** Address, group, topic and protocol. */
+    /** Address, group and topic. */
     public static void main(String[] args) {
-        Map<String, Object> config = new HashMap<>(Map.of(
-                "bootstrap.servers", args[0],
-                "group.id", args[1],
-                "group.protocol", args[3],
-                "auto.offset.reset", "earliest",
-                "enable.auto.commit", false));
-        if (args[3].equals("classic")) {
-            config.put("session.timeout.ms", 10_000);
-            config.put("heartbeat.interval.ms", 500);
-            config.put("partition.assignment.strategy", CooperativeStickyAssignor.class.getName());
-        }
+        Map<String, Object> config = Map.of(
+                "bootstrap.servers",
+                args[0],
+                "group.id",
+                args[1],
+                "group.protocol",
+                "consumer",
+                "auto.offset.reset",
+                "earliest",
+                "enable.auto.commit",
+                false);
         KafkaConsumer<byte[], byte[]> consumer =
                 new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         Thread reader = Thread.currentThread();

@@ -49,8 +49,7 @@ final class ProcessFleet implements AutoCloseable {
     enum Client {
         KCAT,
         KAFKAJS,
-        JAVA_CLASSIC,
-        JAVA_CONSUMER;
+        JAVA;
 
         /** kafkajs has no sticky assignor, only one that deals the partitions out in turn. */
         boolean isSticky() {
@@ -147,15 +146,14 @@ final class ProcessFleet implements AutoCloseable {
                         "-G",
                         GROUP,
                         TOPIC);
-            case JAVA_CLASSIC -> javaCommand("classic");
-            case JAVA_CONSUMER -> javaCommand("consumer");
+            case JAVA -> javaCommand();
         };
     }
 
-    private List<String> javaCommand(String protocol) {
+    private List<String> javaCommand() {
         List<String> command = NodeJvm.program(
                 List.of("-Xmx64m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"), MemberProcess.class.getName());
-        command.addAll(List.of(node.address(), GROUP, TOPIC, protocol));
+        command.addAll(List.of(node.address(), GROUP, TOPIC));
         return command;
     }
 
