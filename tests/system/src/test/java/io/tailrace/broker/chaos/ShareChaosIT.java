@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ShareChaosIT {
 
     private static final List<Fault> FAULTS = Fault.parse(System.getProperty("tailrace.chaos.faults", "kill,pause"));
-    private static final long SECONDS = Long.getLong("tailrace.chaos.seconds", 100);
+    private static final long SECONDS = Long.getLong("tailrace.chaos.seconds", TestOptions.size(30, 100));
     private static final long SEED = TestOptions.seedOrRandom();
     private static final List<String> SETTINGS = List.of(
             "log.dir.min.free.bytes", "16777216",

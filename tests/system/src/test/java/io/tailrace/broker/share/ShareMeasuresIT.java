@@ -4,6 +4,7 @@ package io.tailrace.broker.share;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.AnyBroker;
+import io.tailrace.support.TestOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,18 +40,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * How quick share groups are with Kafka's own consumers, and that they miss nothing; the rates are printed. The broker is a process of its own;
- * {@code -Dtailrace.test.broker} chooses another one ({@link AnyBroker}).
+ * How quick share groups are with Kafka's own consumers, and that they miss nothing; the rates are printed, and mean something only
+ * with {@code tailrace.full}. The broker is a process of its own; {@code -Dtailrace.test.broker} chooses another one ({@link AnyBroker}).
  */
 @Tag("share-groups")
 class ShareMeasuresIT {
 
-    private static final int RECORDS = Integer.getInteger("tailrace.shares.records", 1_000_000);
-    private static final int ROUNDS = Integer.getInteger("tailrace.shares.rounds", 2);
+    /** Even the quick size is many times the number of records that a group may have in flight. */
+    private static final int RECORDS =
+            Integer.getInteger("tailrace.shares.records", TestOptions.size(100_000, 1_000_000));
+
+    private static final int ROUNDS = Integer.getInteger("tailrace.shares.rounds", TestOptions.size(1, 2));
     private static final long HELD_NS = TimeUnit.SECONDS.toNanos(Long.getLong("tailrace.shares.held.seconds", 0));
-    private static final int KEYED_S = Integer.getInteger("tailrace.shares.keyed.seconds", 60);
+    private static final int KEYED_S = Integer.getInteger("tailrace.shares.keyed.seconds", TestOptions.size(15, 60));
     private static final int WORKERS = 32;
-    private static final int WORK_MS = Integer.getInteger("tailrace.shares.work.ms", 20);
+    private static final int WORK_MS = Integer.getInteger("tailrace.shares.work.ms", TestOptions.size(5, 20));
 
     /** Without a new record for so long, a group has come to a stand. */
     private static final long STALL_NS = TimeUnit.SECONDS.toNanos(40);
@@ -241,7 +245,7 @@ class ShareMeasuresIT {
         }
     }
 
-    /** 32 consumers that work for 20 ms on each record can process 1,600 a second. */
+    /** At the full size, 32 consumers work for 20 ms on each record, and can process 1,600 a second. The quick size has as many records. */
     @Test
     void orderByKeyCostsLittle() throws Exception {
         String topic = AnyBroker.name("keyed");
