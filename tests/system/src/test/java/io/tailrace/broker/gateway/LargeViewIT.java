@@ -66,9 +66,7 @@ final class LargeViewIT {
                     "view.by",
                     "tenant",
                     "view.columns",
-                    "id,status,title,updated_at",
-                    "view.indexes",
-                    "updated_at");
+                    "id,status,title,updated_at");
             URI address = URI.create("ws://127.0.0.1:" + port + "/v1/socket");
             try (Socket socket = Socket.open(Http.CLIENT, address)) {
                 open(socket, 0).await("live", ROWS_EACH, newest(0, ROWS_EACH)); // It follows the build.
