@@ -55,10 +55,6 @@ function tokenFor(name, grants) {
 async function requestToken(name, grants) {
   const request = { method: 'POST', headers: { ...LOGIN, 'content-type': 'application/json' }, body: JSON.stringify({ name, grants, seconds: 3600 }) };
   const response = await fetch(`${OPTIONS.url}/v1/tokens`, request);
-  // The upgrade step for backends: a node of 0.7.0 rejects keys beside groups.
-  if (response.status === 400 && grants.some((grant) => grant.groups && grant.keys)) {
-    return requestToken(name, grants.map((grant) => (grant.groups ? { ...grant, keys: undefined } : grant)));
-  }
   if (!response.ok) throw Object.assign(new Error(await response.text()), { retriable: true });
   return (await response.json()).token;
 }

@@ -4,7 +4,6 @@ package io.tailrace.broker.gateway;
 import io.tailrace.broker.api.Permissions;
 import io.tailrace.broker.api.config.AdminHandlers;
 import io.tailrace.broker.nodes.NodeApis;
-import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -42,7 +41,7 @@ public record ViewHandlers(MetadataView metadata, NodeApis nodes, ViewService se
         handlers.add(DescribeLedViews.class, (sender, it) -> collect(find(sender, it.names()), service::status));
         handlers.add(PreviewView.class, (sender, it) -> service.preview(
                         it.definition(), topic -> sender.onTopic(AclOperation.READ, topic))
-                .map(this::fitted));
+                .map(ViewHandlers::withShortTexts));
     }
 
     private Future<ViewList> describe(Permissions sender, DescribeViews request) {
@@ -73,9 +72,7 @@ public record ViewHandlers(MetadataView metadata, NodeApis nodes, ViewService se
                 .otherwise(List.of());
     }
 
-    /** Shortens the texts. It omits the types during an upgrade, because a new view could not have them yet. */
-    private ViewPreview fitted(ViewPreview preview) {
-        boolean hasTypes = ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, metadata.image());
+    private static ViewPreview withShortTexts(ViewPreview preview) {
         Map<String, String> rows = new LinkedHashMap<>();
         preview.rows().forEach((key, value) -> rows.put(shortened(key), shortened(value)));
         return new ViewPreview(
@@ -88,8 +85,8 @@ public record ViewHandlers(MetadataView metadata, NodeApis nodes, ViewService se
                 preview.hasDefaultTenant(),
                 preview.objections().stream().map(ViewHandlers::shortened).toList(),
                 preview.warnings().stream().map(ViewHandlers::shortened).toList(),
-                hasTypes ? preview.types() : "",
-                hasTypes ? preview.schemaTypes() : "");
+                preview.types(),
+                preview.schemaTypes());
     }
 
     private static String shortened(String text) {

@@ -16,7 +16,6 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.filter.Totals;
 import io.tailrace.gateway.request.KeyScope;
-import io.tailrace.gateway.wire.SharedRecords;
 import io.tailrace.protocol.view.ViewDefinition;
 import io.tailrace.schemas.registry.RegistryApi;
 import io.tailrace.support.Eventually;
@@ -46,7 +45,6 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
-import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -58,12 +56,9 @@ import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
-import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -451,12 +446,6 @@ final class ViewAccessIT {
                     .encode());
             assertThat(socket.next().getString("code")).isEqualTo("unsupported");
         }
-        MemoryRecords batch =
-                MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(key.getBytes(UTF_8), new byte[1]));
-        var acquired = List.of(new ShareFetchResponseData.AcquiredRecords().setDeliveryCount((short) 1));
-        assertThat(SharedRecords.of(0, batch, acquired, 100, null, true).gaps()).containsExactly(0L);
-        assertThat(SharedRecords.of(0, batch, acquired, 100, null, false).gaps())
-                .isEmpty();
     }
 
     @Test

@@ -215,7 +215,7 @@ final class OwnStateIT {
                 producer = ann.next("producer").getString("producer");
                 ann.next("pubbed");
             }
-            // Nodes of 0.7.0 read it in this way.
+            // Nodes read it in this way.
             String plain = Long.toString(Long.parseLong(producer));
             for (Map.Entry<String, String> claim :
                     Map.of("eve", producer, "mallory", plain).entrySet()) {

@@ -64,10 +64,6 @@ public final class RequestAccess {
         return null;
     }
 
-    public static boolean isRequest(NewRecord record) {
-        return answerKey(record) != null;
-    }
-
     /** Returns why the client may not write this record as a request, or null if it may. */
     static @Nullable String refusal(Visitor visitor, NewRecord record) {
         String id = answerKey(record);

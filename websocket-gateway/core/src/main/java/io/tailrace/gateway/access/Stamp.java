@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A token's place in the cluster's history of revocations, which needs no clock. Releases before 0.7.0 ignore it.
+ * A token's place in the cluster's history of revocations, which needs no clock.
  *
  * @param offset the revocations below this offset are older than the token
  * @param resetMs identifies the last restore or recovery that has ended all tokens; 0 for none

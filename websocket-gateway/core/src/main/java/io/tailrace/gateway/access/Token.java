@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.cluster.metadata.SystemTopics;
 import io.tailrace.gateway.request.KeyScope;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -30,14 +29,14 @@ import org.jspecify.annotations.Nullable;
  * @param maker the user that created the token and is responsible for it
  * @param user the user whose ACLs apply
  * @param name the application's end user, who has no account in the cluster; empty for none
- * @param issuedMs when it was created; 0 if an earlier release created it
+ * @param issuedMs when it was created
  * @param untilMs the expiry time
  * @param grants at least one
  * @param data a JSON object that other subscribers see in presence lists
  * @param rate the records and signals per second that the end user may send to one node; 0 for no limit
  * @param knownRevocationMs the time of the holder's latest revocation that the issuing node knew, or 0 for none;
- *     {@link #UNKNOWN} if the backend or an earlier release issued it
- * @param stamp null if the backend or a release before 0.7.0 issued it
+ *     {@link #UNKNOWN} if the backend issued it
+ * @param stamp null if the backend issued it
  * @param account the {@link Access#accountId} that {@code user} had; empty if it had none, or is the maker
  */
 public record Token(
@@ -57,7 +56,7 @@ public record Token(
 
     public static final long UNKNOWN = -1;
 
-    /** The field of {@link #knownRevocationMs} in both formats. Older releases ignore it. */
+    /** The field of {@link #knownRevocationMs} in both formats. */
     public static final String KNOWN_REVOCATION = "tailrace.revoked";
 
     /** A node may issue a token for this long after a revocation, before it has read that revocation. */
@@ -74,17 +73,13 @@ public record Token(
 
     private static final String TOPICS = "topics";
 
-    /**
-     * The JSON field that lists the topics if the token is restricted to some record keys. It differs from
-     * {@link #TOPICS} so that older releases reject such a token, instead of ignoring the restriction and allowing all
-     * records.
-     */
+    /** The field that lists the topics if the token is restricted to some record keys. */
     private static final String TOPICS_OF_KEYS = "keyTopics";
 
-    /** The field that lists the topics if the token names groups. Older releases would allow all groups, so it differs too. */
+    /** The field that lists the topics if the token names groups. */
     private static final String TOPICS_OF_GROUPS = "groupTopics";
 
-    /** The keys that are not UTF-8, in Base64. Older releases ignore the field, and so open fewer records. */
+    /** The keys that are not UTF-8, in Base64. */
     private static final String BINARY_KEYS = "binaryKeys";
 
     public Token {
@@ -102,19 +97,6 @@ public record Token(
             String data,
             int rate) {
         this(maker, user, name, issuedMs, untilMs, grants, data, rate, UNKNOWN, null, "");
-    }
-
-    /** Creates a token without an end user, with the same permissions in all its topics. */
-    public Token(
-            String maker,
-            String user,
-            long untilMs,
-            List<String> topics,
-            boolean reads,
-            boolean writes,
-            @Nullable KeyScope keys,
-            String data) {
-        this(maker, user, "", 0, untilMs, Grant.ofEach(topics, reads, writes, keys), data, 0);
     }
 
     /**
@@ -160,8 +142,7 @@ public record Token(
                         || (aheadMs > MAX_REVOCATION_LAG_MS && aheadMs < TimeUnit.SECONDS.toMillis(MAX_SECONDS)));
     }
 
-    /**
-     * Returns true if the token has no end user, and the same access in all its topics. */
+    /** Returns true if the token has no end user, and the same access in all its topics. */
     public boolean isUniform() {
         Grant first = grants.getFirst();
         return name.isEmpty()
@@ -175,57 +156,11 @@ public record Token(
     }
 
     /**
-     * Signs the token and encodes it in the original format, for a cluster with nodes of 0.7.0. The token must be {@linkplain #isUniform uniform}. Returns empty if its creator has
-     * no password that all nodes know.
-     */
-    public Optional<String> seal(Access access) {
-        Grant first = grants.getFirst();
-        KeyScope keys = first.keys();
-        String topics = keys != null ? TOPICS_OF_KEYS : first.groups().isEmpty() ? TOPICS : TOPICS_OF_GROUPS;
-        JsonObject fields = new JsonObject()
-                .put("by", maker)
-                .put("user", user)
-                .put("until", untilMs)
-                .put("at", issuedMs)
-                .put(KNOWN_REVOCATION, knownRevocationMs)
-                .put(topics, new JsonArray(topics()))
-                .put("reads", first.reads())
-                .put("writes", first.writes());
-        if (keys != null) {
-            fields.put(
-                            "keys",
-                            new JsonArray(keys.keys().stream()
-                                    .filter(Grant::isText)
-                                    .map(Grant::text)
-                                    .toList()))
-                    .put("beginnings", new JsonArray(Grant.texts(keys.beginnings())));
-            List<String> binary = keys.keys().stream()
-                    .filter(key -> !Grant.isText(key))
-                    .map(Grant::base64)
-                    .toList();
-            if (!binary.isEmpty()) {
-                fields.put(BINARY_KEYS, new JsonArray(binary));
-            }
-        }
-        if (!first.groups().isEmpty()) {
-            fields.put("groups", new JsonArray(first.groups()));
-        }
-        if (stamp != null) {
-            fields.put(Stamp.FIELD, stamp.text());
-        }
-        if (!account.isEmpty()) {
-            fields.put("account", account);
-        }
-        if (!data.equals(NO_DATA)) {
-            fields.put("data", new JsonObject(data));
-        }
-        String said = text(fields.toBuffer().getBytes());
-        return access.sign(maker, said.getBytes(US_ASCII)).map(seal -> said + "." + text(seal));
-    }
-
-    /**
-     * Parses a token and verifies its signature. Returns empty unless a node of this cluster has signed it. It does not
-     * check the expiry time.
+     * Parses a token in the original format, which has two parts, and verifies its signature. Returns empty unless a node
+     * of this cluster has signed it. It does not check the expiry time.
+     *
+     * <p>A node of 0.8.0 issues this format while the metadata lacks the release of some node, as when the second node of a
+     * cluster has just joined. This release issues only JWTs.
      */
     public static Optional<Token> open(String sealed, Access access) {
         int dot = sealed.indexOf('.');
@@ -254,7 +189,7 @@ public record Token(
                 said.getString("by"),
                 said.getString("user"),
                 "",
-                said.getLong("at", 0L),
+                said.getLong("at"),
                 said.getLong("until"),
                 Grant.ofEach(
                         texts(said, limited ? TOPICS_OF_KEYS : hasGroups ? TOPICS_OF_GROUPS : TOPICS),
@@ -264,7 +199,7 @@ public record Token(
                         hasGroups ? texts(said, "groups") : List.of()),
                 said.getJsonObject("data", new JsonObject()).encode(),
                 0,
-                said.getLong(KNOWN_REVOCATION, UNKNOWN),
+                said.getLong(KNOWN_REVOCATION),
                 Stamp.parse(said.getValue(Stamp.FIELD)),
                 said.getString("account", ""));
     }
@@ -344,10 +279,6 @@ public record Token(
     /** Returns true if one grant names both this consumer or share group and the topic that its member reads. */
     public boolean coversGroup(String group, String topic) {
         return grants.stream().anyMatch(it -> it.coversGroup(group, topic));
-    }
-
-    private static String text(byte[] bytes) {
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
 
     private static byte[] bytes(String text) {

@@ -116,7 +116,7 @@ public final class Jwt {
 
     /**
      * Signs a {@linkplain Token#isUniform uniform} token, which may have the rights of another user. It lists its keys
-     * once for all topics. Nodes of 0.7.0 reject it.
+     * once for all topics.
      */
     static Optional<String> signUniform(Token token, Access access) {
         JsonObject claims = json(token.grants().getFirst())

@@ -97,7 +97,7 @@ public record TokenRequest(
      * Parses the field {@code grants}.
      *
      * @param isFromNode whether a node has written it, for a request that it had checked. A node leaves {@code keys} out
-     *     for all records, because nodes of 0.7.0 take {@code "*"} to exclude groups and records without a key
+     *     for all records
      */
     static List<Grant> grants(JsonFields fields, boolean isFromNode) {
         if (fields.has("grants") && (fields.has("topics") || fields.has("access") || fields.has("keys"))) {

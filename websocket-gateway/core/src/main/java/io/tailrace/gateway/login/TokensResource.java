@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.login;
 
-import io.tailrace.cluster.controller.ReleaseLevel;
-import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
 import io.tailrace.gateway.access.Token;
@@ -19,7 +17,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -28,7 +25,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * {@code /v1/tokens}: creates and revokes {@link Token}s for pages that cannot log in, and gives a backend the key to sign them itself.
  * Any user may do so within its own permissions. A token with the permissions of another user needs an ACL, as Kafka's delegation tokens do.
  */
-public record TokensResource(Access access, Revocations revocations, Supplier<ClusterImage> metadata) {
+public record TokensResource(Access access, Revocations revocations) {
 
     private static final String PATH = "/v1/tokens";
     private static final int MAX_BODY_BYTES = 64 * 1024;
@@ -84,7 +81,7 @@ public record TokensResource(Access access, Revocations revocations, Supplier<Cl
         Token made = revocations.stamp(
                 new Token(own, user, request.name(), nowMs, untilMs, request.grants(), request.data(), request.rate())
                         .withAccount(user.equals(own) ? "" : access.accountId(user)));
-        Optional<String> token = sign(made);
+        Optional<String> token = made.isUniform() ? Jwt.signUniform(made, access) : Jwt.sign(made, access);
         if (token.isEmpty()) {
             refuseWithoutPassword(ctx, own);
         } else if (token.get().length() > MAX_TOKEN_CHARS) {
@@ -94,15 +91,6 @@ public record TokensResource(Access access, Revocations revocations, Supplier<Cl
             access.audit(AccessEvent.tokenMade(maker, made));
             Answers.json(ctx.response(), 200, JsonObject.of("token", token.get(), "expires", untilMs));
         }
-    }
-
-    private Optional<String> sign(Token token) {
-        if (!token.isUniform()) {
-            return Jwt.sign(token, access);
-        }
-        return ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, metadata.get())
-                ? Jwt.signUniform(token, access)
-                : token.seal(access);
     }
 
     private void key(RoutingContext ctx, Visitor maker) {

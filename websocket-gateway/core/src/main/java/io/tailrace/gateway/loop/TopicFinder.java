@@ -2,11 +2,9 @@
 package io.tailrace.gateway.loop;
 
 import io.tailrace.cluster.access.Acl;
-import io.tailrace.cluster.controller.ReleaseLevel;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.Standing;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.access.RequestAccess;
 import io.tailrace.gateway.access.Tenants;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.kafka.KafkaApis;
@@ -154,12 +152,6 @@ public final class TopicFinder {
      */
     public Future<Found> findOrCreate(String name, List<NewRecord> records, Visitor visitor, KafkaApis apis) {
         Found found = find(name, visitor, AclOperation.WRITE);
-        if (hasRequest(records) && !ReleaseLevel.isReachedByAll(ReleaseLevel.V0_8, metadata.image())) {
-            return Future.succeededFuture(new Found(
-                    null,
-                    ErrorCode.UNSUPPORTED,
-                    "a node of release 0.7.0 would not protect the answer to a request; finish the upgrade first"));
-        }
         // In another partition, a command could run beside another of its key, and both could win one version.
         if (found.topic() != null
                 && namesPartition(records)
@@ -193,15 +185,6 @@ public final class TopicFinder {
     private static boolean namesPartition(List<NewRecord> records) {
         for (NewRecord record : records) {
             if (record.partition() != NewRecord.ANY_PARTITION) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private static boolean hasRequest(List<NewRecord> records) {
-        for (NewRecord record : records) {
-            if (RequestAccess.isRequest(record)) {
                 return true;
             }
         }

@@ -81,13 +81,11 @@ public final class Audience {
 
     /**
      * Closes the connections of a user of the cluster at one node, in all protocols, and returns their number. It fails
-     * if the node does not respond, or runs a release before 0.7.0.
+     * if the node does not respond.
      */
     public static Future<Integer> disconnect(Vertx vertx, int node, String user) {
         return request(vertx, node, Connections.disconnect(user, "User:" + user).put(KAFKA, user))
-                .compose(it -> it.containsKey(KAFKA)
-                        ? Future.succeededFuture(it.getInteger(KAFKA) + it.getInteger("total"))
-                        : Future.failedFuture("node " + node + " cannot close Kafka connections"));
+                .map(it -> it.getInteger(KAFKA) + it.getInteger("total"));
     }
 
     /** Sets this node's response to {@link #load}. */

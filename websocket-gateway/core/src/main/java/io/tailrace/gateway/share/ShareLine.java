@@ -223,8 +223,7 @@ final class ShareLine {
                     (MemoryRecords) data.records(),
                     data.acquiredRecords(),
                     room,
-                    params.schemas(),
-                    params.isView());
+                    params.schemas());
             parts.add(part);
             room -= part.count();
             size += part.json().length();

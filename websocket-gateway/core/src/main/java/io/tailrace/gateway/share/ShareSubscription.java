@@ -69,12 +69,11 @@ public final class ShareSubscription {
             String group,
             String topicName,
             Supplier<Optional<TopicImage>> topic,
-            @Nullable TopicSchemas schemas,
-            boolean isView) {
+            @Nullable TopicSchemas schemas) {
 
         /** Creates the parameters of a subscription whose records are not decoded with schemas. */
         public Params(Visitor visitor, String group, String topicName, Supplier<Optional<TopicImage>> topic) {
-            this(visitor, group, topicName, topic, null, false);
+            this(visitor, group, topicName, topic, null);
         }
     }
 

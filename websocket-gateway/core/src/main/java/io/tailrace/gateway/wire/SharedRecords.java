@@ -7,7 +7,6 @@ import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.encoding.Encoding;
 import io.tailrace.gateway.encoding.FrameBytes;
 import io.tailrace.gateway.position.Position;
-import io.tailrace.protocol.view.ViewKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -48,17 +47,15 @@ public record SharedRecords(
      *
      * @param acquired in ascending order
      * @param schemas the schemas to decode with; null to leave the records as they are stored
-     * @param isView whether the topic is a view, whose reserved records count as gaps. Only a leader of 0.7.0 sends them
      */
     public static SharedRecords of(
             int partition,
             MemoryRecords batches,
             List<AcquiredRecords> acquired,
             int maxRecords,
-            @Nullable TopicSchemas schemas,
-            boolean isView) {
+            @Nullable TopicSchemas schemas) {
         batches.batches().forEach(RecordBatch::ensureValid);
-        Piece piece = new Piece(partition, acquired, maxRecords, schemas, isView);
+        Piece piece = new Piece(partition, acquired, maxRecords, schemas);
         new BatchScan(Position.at(0)).run(List.of(), batches.buffer(), piece);
         return piece.build();
     }
@@ -70,7 +67,6 @@ public record SharedRecords(
         private final List<AcquiredRecords> acquired;
         private final int maxRecords;
         private final @Nullable TopicSchemas schemas;
-        private final boolean isView;
         private final FrameBytes out = new FrameBytes(1_024).raw("[");
         private final Set<Long> found = new HashSet<>();
         private final List<Long> tooLarge = new ArrayList<>();
@@ -79,17 +75,11 @@ public record SharedRecords(
         /** The offset after the record that has filled the piece. */
         private long end = Long.MAX_VALUE;
 
-        Piece(
-                int partition,
-                List<AcquiredRecords> acquired,
-                int maxRecords,
-                @Nullable TopicSchemas schemas,
-                boolean isView) {
+        Piece(int partition, List<AcquiredRecords> acquired, int maxRecords, @Nullable TopicSchemas schemas) {
             this.partition = partition;
             this.acquired = acquired;
             this.maxRecords = maxRecords;
             this.schemas = schemas;
-            this.isView = isView;
         }
 
         @Override
@@ -137,7 +127,7 @@ public record SharedRecords(
 
         /** After a gap in the log, the scan may pass a record beyond the wanted range. */
         private boolean isDelivered(Record record) {
-            return deliveries(record.offset(), acquired) > 0 && !(isView && ViewKeys.isReserved(record.key()));
+            return deliveries(record.offset(), acquired) > 0;
         }
 
         SharedRecords build() {

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.gateway.request.KeyScope;
-import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -34,52 +33,44 @@ final class TokenTest {
     };
 
     private static Token token(KeyScope keys) {
-        return new Token("shop", "mira", 5, List.of("chat"), true, true, keys, "{\"a\":\"é\"}");
+        return new Token("shop", "mira", "", 1, 5, Grant.ofEach(List.of("chat"), true, true, keys), "{\"a\":\"é\"}", 0);
     }
 
     @Test
-    void isTheSameAfterItWasSealed() {
-        for (KeyScope keys : Arrays.asList(null, KeyScope.of(List.of("mira", "ü*"), List.of("room7/")))) {
-            assertThat(Token.open(token(keys).seal(ACCESS).orElseThrow(), ACCESS))
-                    .contains(token(keys));
-        }
+    void opensTheOriginalFormatAsANodeOfTheLastReleaseWritesIt() {
+        String writes = "'reads':true,'writes':true,'data':{'a':'é'},";
+
+        assertThat(Token.open(sealed(writes + "'topics':['chat'],'tailrace.stamp':'1.2.3','account':'id'"), ACCESS))
+                .contains(token(null)
+                        .withKnownRevocation(7)
+                        .withStamp(new Stamp(1, 2, 3))
+                        .withAccount("id"));
+        assertThat(Token.open(
+                        sealed(writes + "'keyTopics':['chat'],'keys':['mira','ü*'],'beginnings':['room7/']"), ACCESS))
+                .contains(token(KeyScope.of(List.of("mira", "ü*"), List.of("room7/")))
+                        .withKnownRevocation(7));
+        assertThat(Token.open(
+                        sealed("'reads':true,'writes':false,'groupTopics':['chat'],'groups':['pages-*']"), ACCESS))
+                .contains(tokenForGroups(null).withKnownRevocation(7));
     }
 
     @Test
-    void keepsItsStampAndAccount() {
-        Token token = token(null).withStamp(new Stamp(1, 2, 3)).withAccount("id");
-        assertThat(Token.open(token.seal(ACCESS).orElseThrow(), ACCESS)).contains(token);
+    void rejectsTheOriginalFormatWithTheSignatureOfOtherFields() {
+        String reader = sealed("'reads':true,'writes':false,'topics':['chat']");
+        String writer = sealed("'reads':true,'writes':true,'topics':['chat']");
+
+        assertThat(Token.open(writer, ACCESS)).isPresent();
+        assertThat(Token.open(writer.substring(0, writer.indexOf('.')) + reader.substring(reader.indexOf('.')), ACCESS))
+                .isEmpty();
     }
 
-    @Test
-    void opensATokenOfRelease66cc1406() {
-        String fields = "{'by':'shop','user':'mira','until':5,'keyTopics':['chat'],'reads':true,'writes':true,"
-                + "'keys':['mira'],'beginnings':['room7/'],'data':{'a':'é'}}";
+    private static String sealed(String fields) {
+        String json = "{'by':'shop','user':'mira','until':5,'at':1,'tailrace.revoked':7," + fields + "}";
         Base64.Encoder base64 = Base64.getUrlEncoder().withoutPadding();
-        String text = base64.encodeToString(fields.replace('\'', '"').getBytes(UTF_8));
-        byte[] seal = ACCESS.sign("shop", text.getBytes(UTF_8)).orElseThrow();
-
-        assertThat(Token.open(text + "." + base64.encodeToString(seal), ACCESS))
-                .contains(token(KeyScope.of(List.of("mira"), List.of("room7/"))));
-    }
-
-    /** They read the field "topics", and know nothing of keys. */
-    @Test
-    void nodesOfEarlierReleasesRejectATokenForKeys() {
-        String sealed =
-                token(KeyScope.of(List.of("mira"), List.of())).seal(ACCESS).orElseThrow();
-        String said = new String(Base64.getUrlDecoder().decode(sealed.substring(0, sealed.indexOf('.'))), UTF_8);
-        assertThat(new JsonObject(said).containsKey("topics")).isFalse();
-    }
-
-    @Test
-    void nodesOfEarlierReleasesRejectATokenForGroups() {
-        Token token = tokenForGroups(null);
-        String sealed = token.seal(ACCESS).orElseThrow();
-        String said = new String(Base64.getUrlDecoder().decode(sealed.substring(0, sealed.indexOf('.'))), UTF_8);
-
-        assertThat(new JsonObject(said).fieldNames()).doesNotContain("topics", "keyTopics");
-        assertThat(Token.open(sealed, ACCESS)).contains(token);
+        String text = base64.encodeToString(json.replace('\'', '"').getBytes(UTF_8));
+        return text + "."
+                + base64.encodeToString(
+                        ACCESS.sign("shop", text.getBytes(UTF_8)).orElseThrow());
     }
 
     @Test

@@ -108,9 +108,9 @@ final class GrantsTest {
                 .isEqualTo(KeyScope.of(List.of("*"), List.of()));
     }
 
-    /** Nodes of 0.7.0 write all records as a grant without keys, and understand no other form. */
+    /** Nodes of 0.8.0 write the same form, and their tokens must stay valid. */
     @Test
-    void nodesOfBothReleasesWriteAllRecordsInTheSameWay() throws Exception {
+    void aNodeWritesAllRecordsAsAGrantWithoutKeys() throws Exception {
         String ofNodes = "{'topic':'news','access':'read'}";
         List<Grant> grants = TokenRequest.parse(json("{'topics':['news'],'access':'read','keys':['*']}"))
                 .grants();

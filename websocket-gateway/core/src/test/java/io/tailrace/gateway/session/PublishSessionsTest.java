@@ -59,7 +59,7 @@ final class PublishSessionsTest {
         assertThat(returnWith(3)).isNotSameAs(first);
     }
 
-    /** A node before 0.6.0 signs no producer id. The client's unanswered records may be in the log under that id. */
+    /** A node cannot verify an id that was signed with a removed secret. The client's unanswered records may be in the log under that id. */
     @Test
     void doesNotResumeASessionThatHasContinuedWithAnUnverifiedProducer() {
         enter("me", 0);

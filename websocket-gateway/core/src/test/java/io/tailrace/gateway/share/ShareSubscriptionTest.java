@@ -253,7 +253,7 @@ class ShareSubscriptionTest {
                 Compression.zstd().build(), new SimpleRecord(huge), new SimpleRecord(new byte[1]));
 
         SharedRecords piece = SharedRecords.of(
-                0, batch, List.of(new AcquiredRecords().setLastOffset(1).setDeliveryCount((short) 1)), 10, null, false);
+                0, batch, List.of(new AcquiredRecords().setLastOffset(1).setDeliveryCount((short) 1)), 10, null);
 
         assertThat(piece.count()).isOne();
         assertThat(piece.tooLarge()).containsExactly(0L);

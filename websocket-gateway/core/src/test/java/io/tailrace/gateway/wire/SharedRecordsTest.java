@@ -50,12 +50,12 @@ final class SharedRecordsTest {
     void hasOnlyTheAcquiredRecordsOfACompactedBatch(String compression) {
         MemoryRecords batch = batch(compression, 0, 1, 2, 3, 5, 6, 8, 9, 10);
 
-        SharedRecords whole = SharedRecords.of(0, batch, ACQUIRED, 10, null, false);
+        SharedRecords whole = SharedRecords.of(0, batch, ACQUIRED, 10, null);
         assertThat(offsetsAndDeliveries(whole)).containsExactly("2/1", "3/1", "8/2", "9/2");
         assertThat(whole.gaps()).containsExactly(4L, 7L);
         assertThat(whole.rest()).isEmpty();
 
-        SharedRecords first = SharedRecords.of(0, batch, ACQUIRED, 2, null, false);
+        SharedRecords first = SharedRecords.of(0, batch, ACQUIRED, 2, null);
         assertThat(offsetsAndDeliveries(first)).containsExactly("2/1", "3/1");
         assertThat(first.gaps()).isEmpty();
         assertThat(first.rest()).containsExactly(range(4, 4, 1), range(7, 9, 2));
@@ -68,7 +68,7 @@ final class SharedRecordsTest {
         RecordBatchView view = new RecordBatchView().at(batch.buffer(), 0);
         batch.buffer().putInt(DefaultRecordBatch.CRC_OFFSET, (int) view.computeCrc());
 
-        assertThatThrownBy(() -> SharedRecords.of(0, batch, ACQUIRED, 10, null, false))
+        assertThatThrownBy(() -> SharedRecords.of(0, batch, ACQUIRED, 10, null))
                 .isInstanceOf(InvalidRecordException.class);
     }
 }

@@ -56,10 +56,7 @@ final class EventEncoder {
     }
 
     private Buffer appendEnd(Buffer events, StreamReply reply) {
-        // Older nodes reject the partial character in an offset, and they serve only streams without an id.
-        String offset = StreamOffset.hasId(reply.offset())
-                ? new ClientOffset(reply.offset(), HexFormat.of().formatHex(partial)).text()
-                : reply.offset();
+        String offset = new ClientOffset(reply.offset(), HexFormat.of().formatHex(partial)).text();
         if (isInEvent) {
             events.appendString((isInLine ? "\nid:" : "data:\nid:") + offset + "\n\n");
             isInEvent = false;

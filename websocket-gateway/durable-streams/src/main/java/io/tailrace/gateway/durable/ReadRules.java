@@ -15,7 +15,6 @@ final class ReadRules {
     /** A reply ends with the message that reaches this size, or this number. */
     static final int MAX_BYTES = 256 * 1024;
 
-    /** Older nodes and clients decode no more. */
     static final int MAX_MESSAGES = 10_000;
 
     /** @param number counts the messages of a stream from 1 */

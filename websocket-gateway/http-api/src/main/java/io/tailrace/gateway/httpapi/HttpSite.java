@@ -98,10 +98,7 @@ public final class HttpSite {
         router.route().handler(ctx -> QueryParameters.check(router, ctx));
         new TopicsResource(shared).mount(router);
         mountRecords(router, shared, streams, rules.developmentTopic());
-        new TokensResource(rules.access(), shared.loop().users().revocations(), () -> shared.topics()
-                        .metadata()
-                        .image())
-                .mount(router);
+        new TokensResource(rules.access(), shared.loop().users().revocations()).mount(router);
         new ConvertResource(shared).mount(router);
         new AdminResource(shared, served.admin()).mount(router);
         new MetricsResource(shared, served.scrape()).mount(router);

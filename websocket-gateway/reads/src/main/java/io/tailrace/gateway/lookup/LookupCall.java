@@ -189,7 +189,7 @@ public sealed interface LookupCall {
      */
     record Replaced(ByteBuffer records, int count, boolean isCurrent) implements LookupCall {}
 
-    /** Asks how far a view is behind its source. The response is {@link Lag}. A node of release 0.7.0 does not know it. */
+    /** Asks how far a view is behind its source. The response is {@link Lag}. */
     record FindLag(PartitionKey partition) implements LookupCall {}
 
     /** The records before {@code offset} reflect all that the source had {@code lagMs} before the request arrived. */

@@ -59,7 +59,7 @@ public record RowQuery(
         COUNT
     }
 
-    /** @param isIndexEntry false for the key of a row. Only a leader of 0.7.0 ends a turn at an entry of one of its indexes */
+    /** @param isIndexEntry always false. It keeps its place, because messages are encoded by position */
     public record After(ByteBuffer key, boolean isIndexEntry) {
         public static Optional<After> row(@Nullable ByteBuffer key) {
             return Optional.ofNullable(key).map(it -> new After(it, false));
@@ -72,7 +72,7 @@ public record RowQuery(
      * @param bound the turn has omitted no matching row before this packed rank
      * @param next empty after the last turn
      * @param totals those of all matching rows between the query's {@code after} and {@code next}, whatever their ranks
-     * @param knowsOptions false if a leader of 0.7.0 has answered, which ignores what {@link #hasOptions} covers
+     * @param knowsOptions always true. Otherwise a node of 0.8.0 would reject the result of a search, a page or totals
      * @param unfilled the query's columns that some rows still lack. If there are any, no row has been examined
      */
     public record Result(
@@ -180,14 +180,5 @@ public record RowQuery(
 
     public RankRange rankRange() {
         return page.orElse(RankRange.ALL);
-    }
-
-    /** Returns true if a leader of 0.7.0 would give a wrong result. */
-    public boolean hasOptions() {
-        return !choices.isEmpty()
-                || search.isPresent()
-                || page.isPresent()
-                || parties.isPresent()
-                || totals.filter(it -> !it.isEmpty()).isPresent();
     }
 }

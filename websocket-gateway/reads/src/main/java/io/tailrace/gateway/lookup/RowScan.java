@@ -177,10 +177,8 @@ public final class RowScan {
         }
     }
 
-    /** Only a leader of 0.7.0 ends a turn in an index. The scan then begins again, and the window takes each row only once. */
     private byte @Nullable [] afterKey() {
         return query.after()
-                .filter(it -> !it.isIndexEntry())
                 .map(RowQuery.After::key)
                 .or(this::cursorKey)
                 .map(Utils::toArray)

@@ -18,7 +18,6 @@ import org.apache.kafka.common.record.internal.Record;
  * Decides which selected records are sent with their values and headers. The others have only key, offset and timestamp.
  *
  * @param fields always empty. It keeps its place, because messages are encoded by position
- * @param choices a leader of 0.7.0 ignores them, and sends more values. The receiver tests each again
  */
 public record ValueFilter(
         Mode mode, List<Filter.HeaderTest> headers, List<String> fields, List<Test> tests, List<Choice> choices) {

@@ -224,8 +224,8 @@ final class TailReader {
             failures = 0;
             report(PartitionState.LIVE);
         }
-        // A waiting read would not tell that the partition is back. A leader of 0.6.0 may report one offset too many.
-        boolean probes = failures > 0 && (visibleEnd == null || visibleEnd.offset() <= at.offset() + 1);
+        // A waiting read would not tell that the partition is back.
+        boolean probes = failures > 0 && (visibleEnd == null || visibleEnd.offset() <= at.offset());
         reading = true;
         cursor.moveTo(at.offset(), at.leaderEpoch());
         Read read = cursor.read(

@@ -119,11 +119,6 @@ interface RowSource {
         return null;
     }
 
-    /** Returns true if the last search has that failure because it has examined no row. After others, it has extra rows. */
-    default boolean lacksColumns() {
-        return false;
-    }
-
     /** Returns true if rows may be missing or old. */
     boolean isPartial();
 

@@ -221,8 +221,9 @@ final class Selection implements Matches.Listener {
         source.find(
                 new RowSource.Scan(RowSource.Kind.ALL, ticket, asked.limit().records(), null, after, false),
                 found -> respond(asked, () -> {
-                    if (source.lacksColumns()) {
-                        matches.fail(Objects.requireNonNull(source.failure()));
+                    Matches.Failure failure = source.failure();
+                    if (failure != null) {
+                        matches.fail(failure);
                         return null;
                     }
                     long since = from == null ? matches.beginSnapshot() : from.since();

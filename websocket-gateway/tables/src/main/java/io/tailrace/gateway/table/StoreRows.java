@@ -56,10 +56,6 @@ final class StoreRows implements RowSource {
     /** New readers join a paused selection, so their look-ups could otherwise keep it paused for ever. */
     private static final long MAX_PAUSED_LOAD_MS = 60_000;
 
-    private static final Matches.Failure OLD_LEADER = new Matches.Failure(
-            ErrorCode.UNAVAILABLE,
-            "the leader of the view runs a release without \"or\", search, cursors, counts and sums; retry after its upgrade");
-
     private final ViewTable table;
     private final View view;
     private final TableQuery query;
@@ -210,12 +206,7 @@ final class StoreRows implements RowSource {
                             + "\" was added to the view, and some rows do not have it yet;"
                             + " retry when it is filled (tailrace views describe shows the progress)");
         }
-        return result.isMisunderstood() ? OLD_LEADER : null;
-    }
-
-    @Override
-    public boolean lacksColumns() {
-        return failure != null && !failure.equals(OLD_LEADER);
+        return null;
     }
 
     /** Other selections read the cache too, so it gets no old rows. */

@@ -74,7 +74,6 @@ final class ViewLookups {
      * A {@link RowQuery.Result} at the table's position. It is valid only until the table applies the next change.
      *
      * @param rows in the order of their keys
-     * @param isMisunderstood true if the leader has ignored a part of the query. A list of all rows then has extra ones
      * @param unfilled see {@link RowQuery.Result}
      */
     record Result(
@@ -83,7 +82,6 @@ final class ViewLookups {
             Optional<ByteBuffer> bound,
             Optional<RowQuery.After> next,
             Totals.@Nullable Snapshot totals,
-            boolean isMisunderstood,
             List<String> unfilled) {}
 
     private record Change(
@@ -322,8 +320,7 @@ final class ViewLookups {
                 Version row = RowCache.copy(record);
                 rows.put(row.key, row);
             });
-            boolean isMisunderstood = asked.hasOptions() && !result.knowsOptions();
-            Totals totals = isMisunderstood ? null : totalsOf(asked, result);
+            Totals totals = totalsOf(asked, result);
             for (Change change : changes) {
                 if (change.after.offset < found.offset() || client.isPaused) {
                     continue;
@@ -343,7 +340,6 @@ final class ViewLookups {
                     result.bound(),
                     result.next(),
                     totals == null ? null : totals.snapshot(),
-                    isMisunderstood,
                     result.unfilled());
         }
 
@@ -403,16 +399,13 @@ final class ViewLookups {
         this.memory = memory;
     }
 
-    /**
-     * Returns the totals of a result, or null if the leader has computed none. It computes none while a queried column is
-     * still being backfilled. A leader of 0.7.0 answers a COUNT query with only a row count, which is converted here.
-     */
+    /** Returns the totals of a result, or null if the leader has computed none. */
     private static @Nullable Totals totalsOf(RowQuery query, RowQuery.Result result) {
-        if (!result.unfilled().isEmpty() || (result.totals().isEmpty() && query.kind() != RowQuery.Kind.COUNT)) {
+        if (result.totals().isEmpty()) {
             return null;
         }
         Totals totals = new Totals(query.totals().orElse(Aggregates.NONE));
-        totals.add(result.totals().orElseGet(() -> Totals.Snapshot.of(result.count())));
+        totals.add(result.totals().get());
         return totals;
     }
 

@@ -11,7 +11,6 @@ import io.tailrace.cluster.store.StoreBatch;
 import io.tailrace.gateway.batch.SelectedRecords;
 import io.tailrace.gateway.columns.ModelColumns;
 import io.tailrace.gateway.encoding.Encoding;
-import io.tailrace.gateway.filter.Rank;
 import io.tailrace.gateway.filter.View;
 import io.tailrace.gateway.log.Later;
 import io.tailrace.gateway.log.LogHistory;
@@ -36,7 +35,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
@@ -46,7 +44,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * A view's log, its leader's store and one gateway's {@link ViewTable}. A seed decides when each of them moves, and when requests and
@@ -70,9 +67,6 @@ final class ModelView implements Later, ViewLookups.Leader {
     boolean losesRequests;
     /** If true, all messages take equally long, and tasks take no time. */
     boolean isOrderly;
-
-    /** If true, the leader answers as one of 0.7.0 does. */
-    boolean isLeaderOld;
 
     long compactedBelow;
     /** While this is true, the store applies no record. */
@@ -323,9 +317,8 @@ final class ModelView implements Later, ViewLookups.Leader {
         turns++;
         // Only a full disk keeps the store behind the table for long.
         boolean isProbe = query.ranges().isEmpty() && !isDiskFull;
-        Future<LookupCall.FoundRows> found = atLeader(
-                isProbe ? read : minOffset,
-                () -> new LookupCall.FoundRows(stored, 0, isLeaderOld ? scanAsBefore(query) : scan(query)));
+        Future<LookupCall.FoundRows> found =
+                atLeader(isProbe ? read : minOffset, () -> new LookupCall.FoundRows(stored, 0, scan(query)));
         if (duringSearch == null) {
             return found;
         }
@@ -343,16 +336,6 @@ final class ModelView implements Later, ViewLookups.Leader {
 
     private RowQuery.Result scan(RowQuery query) {
         return new RowScan(store.snapshot(), ViewDefinition.of(configs).orElseThrow(), query, limits).run();
-    }
-
-    private RowQuery.Result scanAsBefore(RowQuery query) {
-        Filter known = new Filter(null, null, List.of(), query.filter().fields());
-        RowQuery.Result result = scan(RowQuery.of(query.kind(), query.ranges(), known, query.limit(), query.after())
-                .orderedBy(
-                        query.orderBy(),
-                        query.bound().map(it -> new Rank(Utils.toArray(it))).orElse(null)));
-        return new RowQuery.Result(
-                result.records(), result.count(), result.bound(), result.next(), Optional.empty(), false, List.of());
     }
 
     /** Returns the number of records that the table has applied. */

@@ -462,27 +462,6 @@ final class ViewTableModelTest {
     }
 
     @Test
-    void aLeaderOfTheLastReleaseCountsButIsNotTrustedWithNewOptions() {
-        view = new ModelView(ModelView.Source.STORE, 1, true, 1 << 20);
-        view.isLeaderOld = true;
-        IntStream.range(0, 20).forEach(id -> write("1/" + id, id, id < 10 ? "a" : "ab"));
-        view.settle();
-
-        open(new Query(prefixes("1/"), "{}", "n", 5, true)).check();
-        open(new Query(prefixes("1/"), "{}", "n", -1, false, "B a", "", false)).check();
-        for (Query query : List.of(
-                new Query(prefixes("1/"), "{}", "n", 5, false, "B a", "", false),
-                new Query(prefixes("1/"), "{}", "n", 0, false, "", "s", false),
-                new Query(prefixes("1/"), "{},'or':[{'json':{'n':1}}]", "n", 0, true))) {
-            Page page = new Page(query);
-            page.mayFail = true;
-            page.proceed();
-            view.settle();
-            assertThat(page.state).startsWith("unavailable").contains("upgrade");
-        }
-    }
-
-    @Test
     void columnsOpenAWindowInOneTurnAlsoAmongManyTies() {
         view = new ModelView(ModelView.Source.STORE, 1, true, 1 << 20);
         view.keepColumnsIn(dir);

@@ -78,11 +78,7 @@ public final class Totals {
      *
      * @param groups the number of rows for each {@link #group}
      */
-    public record Snapshot(long count, Map<ByteBuffer, Long> groups, List<Sum> sums, boolean hasTooManyGroups) {
-        public static Snapshot of(long count) {
-            return new Snapshot(count, Map.of(), List.of(), false);
-        }
-    }
+    public record Snapshot(long count, Map<ByteBuffer, Long> groups, List<Sum> sums, boolean hasTooManyGroups) {}
 
     private static final class RunningSum {
         private BigDecimal finite = BigDecimal.ZERO;

@@ -18,7 +18,6 @@ import io.tailrace.gateway.request.Filter;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ServerFrame;
 import io.tailrace.gateway.share.ShareSubscription;
-import io.tailrace.protocol.view.ViewDefinition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -92,8 +91,7 @@ final class ShareMembers {
                 frame.group(),
                 frame.topic(),
                 () -> topic(frame.topic(), visitor),
-                TopicSchemas.shared(shared.registry(), found.topic(), visitor.administers()),
-                ViewDefinition.isView(found.topic().configs()));
+                TopicSchemas.shared(shared.registry(), found.topic(), visitor.administers()));
         ShareSubscription member = new ShareSubscription(
                 shared.loop().vertx(),
                 shared.loop().apis(),

@@ -15,8 +15,8 @@ import java.util.function.Predicate;
  * another's id makes the log drop that producer's next records as duplicates. Clients with a password could do so with
  * Kafka's protocol too, so their ids stay plain.
  *
- * <p>Nodes read the text with {@link Long#parseLong}, and a session can move to a node of 0.7.0 during an upgrade. So
- * the signature consists of leading zeros, which that method accepts in any script: each takes its script from three bits.
+ * <p>Nodes read the text with {@link Long#parseLong}. So the signature consists of leading zeros, which that method accepts
+ * in any script: each takes its script from three bits. A session can move to a node of 0.8.0, which verifies only this form.
  */
 final class SignedProducers {
     private static final String ZEROS = "\u0966\u09e6\u0a66\u0ae6\u0b66\u0be6\u0c66\u0ce6";
