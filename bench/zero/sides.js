@@ -39,7 +39,7 @@ export async function startTailrace(postgres, pollMs) {
   const node = await startServer('http://localhost:8080/readyz', process.env.TAILRACE, ['start', '-o', `log.dirs=${join(postgres.folder, 'node')}`], { ...process.env, TAILRACE_LOG_LEVEL: 'WARN' });
   const debezium = startDebezium(postgres, 'localhost:9092', { jvm: [], connector: { 'poll.interval.ms': pollMs, 'replica.identity.autoset.values': undefined } });
   const columns = ['id', 'tenant_id', 'status', 'subject', 'version'];
-  await ask('/v1/admin/views', { name: 'tickets', source: 'shop.public.tickets', by: 'tenant_id', columns, indexes: ['version'], check: false });
+  await ask('/v1/admin/views', { name: 'tickets', source: 'shop.public.tickets', by: 'tenant_id', columns, check: false });
   return {
     server: node.pid,
     connector: debezium.pid,

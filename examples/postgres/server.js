@@ -13,7 +13,6 @@ const VIEW = {
   source: 'example.public.tickets',
   by: 'tenant_id',
   columns: ['id', 'subject', 'status', 'amount', 'updated_at'],
-  indexes: ['updated_at'],
 };
 
 // The servers stop when this program exits.

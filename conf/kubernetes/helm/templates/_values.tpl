@@ -21,7 +21,7 @@ Templates never see the original text, so they can only refuse the result. The s
 {{- $value := index . 1 }}
 {{- $isText := last . }}
 {{- if kindIs "map" $value }}
-  {{- $settingsWithNames := `^(schedule\.target|view\.(source|by|columns|indexes|claim|members|group|staff))$|\.(name|prefix|topic|audience|client\.id)$` }}
+  {{- $settingsWithNames := `^(schedule\.target|view\.(source|by|columns|claim|members|group|staff))$|\.(name|prefix|topic|audience|client\.id)$` }}
   {{- range $key, $child := $value }}
     {{- if and (regexMatch `\.(types|claim|members)$` $path) (include "tailrace.mayBeConverted" $key) }}
       {{- fail (printf "%s has the key %s, which Helm may have made of another name, such as y or 1.10. Quote the name. If it is right, write a list of \"%s%s...\"" $path $key $key (ternary ":" "=" (hasSuffix "types" $path))) }}

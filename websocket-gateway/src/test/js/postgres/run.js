@@ -44,7 +44,7 @@ async function run() {
   // Debezium's topics have one partition by default.
   await ask('topics', { name: 'shop.public.tickets', partitions: seed % 2 === 1 ? 1 : 3, replicationFactor: 3 });
   await ask('topics', { name: 'shop.public.shipments', partitions: 1, replicationFactor: 3 });
-  await ask('views', { name: 'tickets', source: 'shop.public.tickets', by: 'tenant', claim: 'org', columns: COLUMNS, indexes: ['updated_at', 'amount'], replicationFactor: 3, check: false });
+  await ask('views', { name: 'tickets', source: 'shop.public.tickets', by: 'tenant', claim: 'org', columns: COLUMNS, replicationFactor: 3, check: false });
   startConnector({ listeners: worker.url });
   for (const gateway of gateways) await until(() => ask('views/tickets', undefined, gateway).then(() => null, String));
   const pages = [...changes.tenants, ['a*', 7]].flatMap(open);

@@ -14,7 +14,6 @@ export const typesText = (types) => Object.entries(types ?? {}).map((it) => it.j
 
 /** Returns the fields that an existing view can change too, and a function that reads them. */
 function alterable(view) {
-  const indexes = text('indexes', { value: view?.indexes.join(', ') });
   const types = text('types', { value: view && typesText(view.types) });
   const claim = text('claim', { value: view?.claim });
   const members = text('members', { value: view?.members });
@@ -22,11 +21,11 @@ function alterable(view) {
   const group = text('group', { value: view?.group });
   return {
     fields: [
-      h('div', { class: 'pair' }, field('Types', types, 'How columns compare, such as price:numeric'), field('Indexes', indexes, 'Optional. A hint at the columns by which pages sort; queries need no index')),
+      field('Types', types, 'How columns compare, such as price:numeric'),
       h('div', { class: 'pair' }, field('Claim', claim, 'Names the tenants of an OIDC token'), field('Members', members, 'A view with the tenants of each user')),
       h('div', { class: 'pair' }, field('Group', group, 'That token must also be in it'), field('Staff', staff, 'Groups that read all rows')),
     ],
-    read: () => ({ types: typesOf(types), indexes: namesOf(indexes), claim: valueOf(claim), members: valueOf(members), group: valueOf(group), staff: namesOf(staff) }),
+    read: () => ({ types: typesOf(types), claim: valueOf(claim), members: valueOf(members), group: valueOf(group), staff: namesOf(staff) }),
   };
 }
 

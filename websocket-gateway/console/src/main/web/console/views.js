@@ -101,7 +101,7 @@ function details(it, reload) {
       tile('Store', known(it.storeBytes, size), 'rows and columns on disk'),
       tile('Leader', known(it.leader, (node) => `Node ${node}`), 'derives the rows')),
     card('Definition', null, definition(it)),
-    card('In a page', null, h('code', null, `useTable('${it.name}', { ${it.indexes.length > 0 ? `orderBy: '-${it.indexes[0]}', ` : ''}limit: 50, total: true })`)),
+    card('In a page', null, h('code', null, `useTable('${it.name}', { limit: 50, total: true })`)),
   ];
 }
 
@@ -115,14 +115,13 @@ function card(title, action, ...content) {
   return h('section', { class: 'card' }, h('header', null, h('h2', null, title), action), content);
 }
 
-function definition({ source, acceptIncomplete, by, columns, types, indexes, claim, members, group, staff }) {
+function definition({ source, acceptIncomplete, by, columns, types, claim, members, group, staff }) {
   const code = (text) => h('code', null, text);
   const entries = {
     Source: [h('a', { class: 'name', href: `#/topics/${name(source)}` }, source), acceptIncomplete && [' ', badge('may be incomplete', 'warn')]],
     [/[,*]/.test(by) ? 'Parties' : 'Tenant']: by ? code(by) : 'none',
     Columns: code(columns.join(', ')),
     Types: typesText(types) ? code(typesText(types)) : 'none',
-    Indexes: indexes.length > 0 ? code(indexes.join(', ')) : 'none',
     Access: [
       claim && ['An OIDC token', group && [' of the group ', code(group)], ' reads the tenants in its claim ', code(claim), '. '],
       members && ['An OIDC token', group && [' of the group ', code(group)], ' reads the tenants that the view ', code(members), ' has for its user. '],

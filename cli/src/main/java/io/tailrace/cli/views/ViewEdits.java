@@ -49,9 +49,6 @@ public final class ViewEdits {
     private static final int TIMEOUT_MS = 20_000;
     private static final long POLL_MS = 250;
 
-    private static final Option INDEX = Option.of(
-                    "--index", "COLUMN,...", "a hint at the columns by which pages sort; queries need no index")
-            .aliases("--indexes");
     private static final Option TYPES = Option.of(
                     "--types",
                     "COLUMN:TYPE,...",
@@ -73,8 +70,6 @@ public final class ViewEdits {
 
     /** The options that also apply to an existing view, with their topic configs. */
     private static final Map<String, String> ALTERABLE = Map.of(
-            "index",
-            ViewDefinition.INDEXES,
             "claim",
             ViewDefinition.CLAIM,
             "members",
@@ -105,7 +100,6 @@ public final class ViewEdits {
                         GROUP,
                         STAFF,
                         TYPES,
-                        INDEX,
                         Option.of("-r --replicas", "N", "default: the broker's setting"),
                         Option.flag("--dry-run", "show the rows and check everything, but create nothing"),
                         Option.flag("--wait", "return when the view is current; fail if it halts"),
@@ -116,7 +110,7 @@ public final class ViewEdits {
                 new CommandSpec(
                         "views alter",
                         "VIEW",
-                        "Adds columns to a view, or replaces its types, its indexes or its access. For another source or tenant, or fewer columns, create another view.",
+                        "Adds columns to a view, or replaces its types or its access. For another source or tenant, or fewer columns, create another view.",
                         ViewEdits::alter,
                         Option.of(
                                         "--add-columns",
@@ -131,13 +125,11 @@ public final class ViewEdits {
                         Option.flag(
                                 "--sample-types",
                                 "take the types of columns that have none from a sample of the source"),
-                        INDEX,
                         CLAIM,
                         MEMBERS,
                         GROUP,
                         STAFF,
                         DEFAULT_TENANT,
-                        Option.flag("--no-index", "remove the hint of --index"),
                         Option.flag("--no-claim", "grant nothing by a claim"),
                         Option.flag("--no-members", "grant nothing by memberships"),
                         Option.flag("--no-staff", "let no group read all rows"),
@@ -242,7 +234,6 @@ public final class ViewEdits {
 
     private static String withOptionNames(String message) {
         return message.replace(ViewDefinition.SOURCE, "--from")
-                .replace(ViewDefinition.INDEXES, "--index")
                 .replaceAll("\\bview\\.(by|columns|types|claim|members|group|staff)\\b", "--$1");
     }
 
@@ -333,8 +324,7 @@ public final class ViewEdits {
                 && !call.has("--add-columns")
                 && !call.has("--types")
                 && !call.has("--sample-types")) {
-            throw new MisuseException(
-                    "alter what? --add-columns, --types, --index, --claim, --members, --group or --staff");
+            throw new MisuseException("alter what? --add-columns, --types, --claim, --members, --group or --staff");
         }
         if (!Collections.disjoint(set.keySet(), unset)) {
             throw new MisuseException("the options both set and remove the same thing");

@@ -219,7 +219,6 @@ public final class Views {
                 definition.hasParties() ? "Parties" : "Tenant", definition.by().orElse("none"));
         lines.put("Columns", String.join(", ", definition.columns()));
         lines.put("Types", types(definition.columns(), definition.types()));
-        lines.put("Indexes", definition.indexes().isEmpty() ? "none" : String.join(", ", definition.indexes()));
         String group = definition.group().map(it -> ", in the group " + it).orElse("");
         lines.put("Claim", definition.claim().map(it -> it + group).orElse("none"));
         definition.members().ifPresent(it -> lines.put("Members", it + group));

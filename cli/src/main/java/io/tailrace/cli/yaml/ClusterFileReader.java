@@ -55,7 +55,7 @@ public final class ClusterFileReader {
 
     /** Each stands for the topic setting with the prefix {@code view.}. */
     static final List<String> VIEW_SETTINGS =
-            List.of("source", "by", "columns", "types", "indexes", "claim", "members", "group", "staff");
+            List.of("source", "by", "columns", "types", "claim", "members", "group", "staff");
 
     static final List<String> VIEW_KEYS = Stream.concat(VIEW_SETTINGS.stream(), Stream.of(Fields.REPLICAS, "config"))
             .toList();

@@ -124,15 +124,13 @@ public final class ClusterFileWriter {
         boolean isView = ViewDefinition.isView(fields);
         if (isView) {
             config.remove(Fields.PARTITIONS);
+            config.remove(ViewDefinition.RETIRED_INDEXES); // A node of 0.8.0 still describes it.
             for (String key : ClusterFileReader.VIEW_SETTINGS) {
                 Optional.ofNullable(config.remove(ViewDefinition.PREFIX + key))
                         .map(String::valueOf)
                         .ifPresent(text -> topic.put(
                                 key,
-                                key.equals("columns")
-                                                || key.equals("indexes")
-                                                || (key.equals("by") && text.contains(","))
-                                                || key.equals("staff")
+                                key.equals("columns") || (key.equals("by") && text.contains(",")) || key.equals("staff")
                                         ? Stream.of(text.split(","))
                                                 .filter(it -> !it.isEmpty())
                                                 .toList()

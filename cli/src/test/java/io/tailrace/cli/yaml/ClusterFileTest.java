@@ -73,6 +73,15 @@ final class ClusterFileTest {
         return file.objects().keySet().stream().collect(Collectors.toMap(it -> it, file::fields));
     }
 
+    @Test
+    void anExportLacksTheRetiredConfigOfAView() {
+        Map<String, String> view = Map.of("view.source", "orders", "view.columns", "id", "view.indexes", "id");
+
+        assertThat(ClusterFileWriter.yaml(ClusterFileWriter.tree("shop", Map.of(Kind.TOPIC.named("open"), view))))
+                .contains("source: orders")
+                .doesNotContain("indexes");
+    }
+
     /** The cluster stores these keys. */
     @Test
     void readsNamesAsTheyAreWritten() throws IOException {
@@ -187,7 +196,7 @@ final class ClusterFileTest {
             10.0.0.0/8 | db.example.org | 15 | would match no client
             10.0.0.0/8 | 10.0.0.* | 15 | would match no client
             10.0.0.0/8 | "::1" | 15 | would match no client
-            source: orders | from: orders, indexs: id | 9 | did you mean indexes?
+            source: orders | from: orders, colums: id | 9 | did you mean columns?
             orders-* | a b | 13 | must be one name
             mailers | “mailers” | 19 | U+201C
             mailers | cafe\u0301 | 19 | separate character

@@ -221,12 +221,6 @@ public final class TopicConfigs {
                         "The types by which filters and orders compare a view's columns, such as price:numeric."
                                 + " For other columns, the view's leader adds the types that the source's schema declares.")
                 .defineInternal(
-                        ViewDefinition.INDEXES,
-                        LIST,
-                        List.of(),
-                        null,
-                        "A hint at the columns by which pages sort. Queries do not need it, because a large view indexes all its columns.")
-                .defineInternal(
                         ViewDefinition.CLAIM,
                         STRING,
                         null,

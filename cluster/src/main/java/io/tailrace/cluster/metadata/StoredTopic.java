@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.metadata;
 
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
@@ -27,7 +28,7 @@ public record StoredTopic(
     public record Partition(int leaderEpoch, RemoteLog log) {}
 
     public StoredTopic {
-        configs = Map.copyOf(configs);
+        configs = ViewDefinition.withoutRetired(configs);
         inherited = Map.copyOf(inherited);
         partitions = List.copyOf(partitions);
     }

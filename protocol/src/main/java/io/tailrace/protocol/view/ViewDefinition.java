@@ -25,7 +25,6 @@ public record ViewDefinition(
         String source,
         Optional<String> by,
         List<String> columns,
-        List<String> indexes,
         Optional<String> claim,
         Optional<String> group,
         boolean acceptsIncomplete,
@@ -40,7 +39,6 @@ public record ViewDefinition(
     public static final String BY = "view.by";
     public static final String COLUMNS = "view.columns";
     public static final String TYPES = "view.types";
-    public static final String INDEXES = "view.indexes";
     public static final String CLAIM = "view.claim";
     public static final String GROUP = "view.group";
     public static final String MEMBERS = "view.members";
@@ -52,13 +50,25 @@ public record ViewDefinition(
     /** The configs that open a view to the tokens of a login service. */
     public static final List<String> READERS = List.of(CLAIM, MEMBERS, STAFF);
 
+    /** A config without any effect, which the views of releases 0.7.0 and 0.8.0 can have. */
+    public static final String RETIRED_INDEXES = "view.indexes";
+
     private static final int MAX_COLUMNS = 256;
-    private static final int MAX_INDEXES = 8;
     private static final int MAX_ROLES = 8;
     private static final int MAX_NAME_LENGTH = 200;
 
     public static boolean isView(Map<String, String> topicConfigs) {
         return topicConfigs.containsKey(SOURCE);
+    }
+
+    /** Returns an immutable copy of stored configs, without the one that the controller would reject as unknown. */
+    public static Map<String, String> withoutRetired(Map<String, String> topicConfigs) {
+        if (!topicConfigs.containsKey(RETIRED_INDEXES)) {
+            return Map.copyOf(topicConfigs);
+        }
+        Map<String, String> known = new HashMap<>(topicConfigs);
+        known.remove(RETIRED_INDEXES);
+        return Map.copyOf(known);
     }
 
     /**
@@ -74,7 +84,6 @@ public record ViewDefinition(
                 text(topicConfigs, SOURCE).orElseThrow(),
                 text(topicConfigs, BY),
                 list(topicConfigs, COLUMNS),
-                list(topicConfigs, INDEXES),
                 text(topicConfigs, CLAIM),
                 text(topicConfigs, GROUP),
                 Boolean.parseBoolean(text(topicConfigs, ACCEPT_INCOMPLETE).orElse("")),
@@ -173,10 +182,6 @@ public record ViewDefinition(
         columns.forEach(column -> checkColumn(COLUMNS, column));
         checkRoles();
         ColumnTypes.check(types, columns);
-        require(indexes.size() <= MAX_INDEXES, INDEXES + " may list at most " + MAX_INDEXES + " columns.");
-        for (String index : indexes) {
-            require(columns.contains(index), INDEXES + " has '" + index + "', which is not in " + COLUMNS + ".");
-        }
         require(
                 claim.isEmpty() || by.isPresent(),
                 CLAIM + " needs " + BY + ", the column that the claim is compared with.");

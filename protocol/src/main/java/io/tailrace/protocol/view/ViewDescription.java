@@ -17,7 +17,6 @@ public record ViewDescription(ViewDefinition definition, ViewStatus status) {
         fields.put("by", definition.by().orElse(null));
         fields.put("columns", definition.columns());
         fields.put("types", ColumnTypes.labels(definition.types()));
-        fields.put("indexes", definition.indexes());
         fields.put("claim", definition.claim().orElse(null));
         fields.put("group", definition.group().orElse(null));
         fields.put("members", definition.members().orElse(null));

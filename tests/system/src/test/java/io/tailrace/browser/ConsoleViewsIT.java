@@ -51,8 +51,9 @@ final class ConsoleViewsIT {
             browser.until("the end of the halt", () -> browser.shows("current") && browser.count("dialog") == 0);
 
             browser.named("button", "Change").click();
-            browser.find("[name=indexes]").sendKeys("id\n");
-            browser.until("the index", () -> browser.shows("orderBy: '-id'") && browser.count("dialog") == 0);
+            browser.find("[name=types]").clear();
+            browser.find("[name=types]").sendKeys("id:bigint\n");
+            browser.until("the type", () -> browser.shows("id:bigint") && browser.count("dialog") == 0);
 
             browser.named("button", "Change").click();
             browser.find("[name=added]").sendKeys("nowhere\n");

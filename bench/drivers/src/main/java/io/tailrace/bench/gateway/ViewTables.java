@@ -50,8 +50,7 @@ record ViewTables(String name, boolean hasEnvelopes) implements GatewayBench.Sce
                             .configs(Map.of(
                                     ViewDefinition.SOURCE, topic,
                                     ViewDefinition.BY, "tenant_id",
-                                    ViewDefinition.COLUMNS, "id,status,subject,updated_at,version",
-                                    ViewDefinition.INDEXES, "version"))))
+                                    ViewDefinition.COLUMNS, "id,status,subject,updated_at,version"))))
                     .all()
                     .get();
             try {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.metadata.codec;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -47,6 +48,23 @@ class StoredTopicCodecTest {
     }
 
     @Test
+    void dropsTheRetiredConfigOfAView() {
+        Map<String, String> configs = Map.of("view.columns", "id", "view.indexeZ", "id");
+        byte[] bytes = StoredTopicCodec.encode(
+                new StoredTopic("open", TOPIC.id(), 1, configs, Map.of(), 0, TOPIC.partitions()));
+        bytes[new String(bytes, ISO_8859_1).indexOf("view.indexeZ") + "view.indexe".length()] = 's';
+
+        assertThat(StoredTopicCodec.decode(withChecksum(bytes)).configs()).isEqualTo(Map.of("view.columns", "id"));
+    }
+
+    private static byte[] withChecksum(byte[] bytes) {
+        int end = bytes.length - Long.BYTES;
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, end);
+        return ByteBuffer.wrap(bytes).putLong(end, crc.getValue()).array();
+    }
+
+    @Test
     void rejectsDamageAndSurvivesAnyBytesWithAValidChecksum() {
         Random random = new Random(1);
         for (int round = 0; round < 2_000; round++) {
@@ -55,11 +73,9 @@ class StoredTopicCodecTest {
             bytes[random.nextInt(end)] ^= (byte) (1 + random.nextInt(255));
             assertThatThrownBy(() -> StoredTopicCodec.decode(bytes)).hasMessageContaining("checksum");
 
-            CRC32C crc = new CRC32C();
-            crc.update(bytes, 0, end);
-            ByteBuffer.wrap(bytes).putLong(end, crc.getValue());
             try {
-                assertThat(StoredTopicCodec.decode(bytes).partitions()).isNotEmpty();
+                assertThat(StoredTopicCodec.decode(withChecksum(bytes)).partitions())
+                        .isNotEmpty();
             } catch (MetadataFormatException rejected) {
                 assertThat(rejected.getMessage()).isNotEmpty();
             }

@@ -346,7 +346,7 @@ final class MembersIT {
         allow("Group:devs", AclOperation.ALL, "desk-crews");
         allow("Group:devs", AclOperation.ALTER_CONFIGS, "desk");
         String dev = token("eve", "devs");
-        cluster.eventually(() -> assertThat(send(dev, "PATCH /v1/admin/views/desk", "{'indexes':['title']}"))
+        cluster.eventually(() -> assertThat(send(dev, "PATCH /v1/admin/views/desk", "{'types':{'title':'text'}}"))
                 .startsWith("200"));
         assertThat(list(port, dev, "desk").statusCode())
                 .as("a user who could write its own memberships")

@@ -613,7 +613,7 @@ final class ViewAccessIT {
         assertThat(create(dev, "source", true)).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
         assertThat(alter(dev, "tickets", "view.claim", "sub")).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
         assertThat(alter(dev, "tickets", "view.group", null)).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
-        assertThat(alter(dev, "tickets", "view.indexes", "title")).isEqualTo(Errors.NONE);
+        assertThat(alter(dev, "tickets", "view.accept.incomplete", "true")).isEqualTo(Errors.NONE);
 
         assertThat(create(root, "public", true)).isEqualTo(Errors.NONE);
         rule("User:*", AclOperation.READ, ResourceType.TOPIC, "public", AclPermissionType.ALLOW);
@@ -632,8 +632,8 @@ final class ViewAccessIT {
                         "tenant",
                         "view.columns",
                         "salary",
-                        hasClaim ? "view.claim" : "view.indexes",
-                        "salary")
+                        hasClaim ? "view.claim" : "view.accept.incomplete",
+                        hasClaim ? "salary" : "true")
                 .forEach((key, value) -> topic.configs()
                         .add(new CreateTopicsRequestData.CreatableTopicConfig()
                                 .setName(key)

@@ -321,9 +321,9 @@ final class ApplyIT {
                         .code())
                 .isZero();
         assertThat(apply(2, file.replace("total]", "totl]"), "")).contains("f.yaml:3: ", "did you mean total?");
-        apply(0, file.replace("]", "], indexes: [total]"), "");
+        apply(0, file.replace("]", "], config: { view.accept.incomplete: true }"), "");
         assertThat(apply(0, file, "--prune"))
-                .isEqualTo("~ topic totals: remove view.indexes\nmade 1 change; the cluster equals the file");
+                .isEqualTo("~ topic totals: remove view.accept.incomplete\nmade 1 change; the cluster equals the file");
         assertThat(apply(2, file.replace("id, ", ""), "")).contains("cannot lose id");
         assertThat(apply(2, file.replace("total]", "total, totl]"), "")).contains("did you mean total?");
         String parties = ", shared: { source: rows, by: [id, total], columns: [id, total] } }";

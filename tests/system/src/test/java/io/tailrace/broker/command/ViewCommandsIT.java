@@ -52,7 +52,7 @@ final class ViewCommandsIT {
 
     @Test
     void aViewIsPreviewedCreatedChangedAndDeleted() {
-        String create = "views create open --from tickets --by tenant_id --columns id --columns status --index id";
+        String create = "views create open --from tickets --by tenant_id --columns id --columns status";
         assertThat(ok(create + " --dry-run"))
                 .contains("t1/1  {\"id\":1,\"status\":\"open\"}", "Left out: ", "note", "would create")
                 .doesNotContain("private");
@@ -64,16 +64,16 @@ final class ViewCommandsIT {
         assertThat(ok("views list --names").lines()).contains("open").doesNotContain("tickets");
         assertThat(fails(1, "views describe opne")).contains("did you mean open?");
 
-        ok("views alter open --index status --claim org --group staff");
-        assertThat(ok("views describe open")).contains("Indexes     status\n", "org, in the group staff");
-        assertThat(fails(1, "views alter open --index note")).contains("--index has 'note'");
+        ok("views alter open --claim org --group staff");
+        assertThat(ok("views describe open")).contains("org, in the group staff");
+        assertThat(fails(2, "views alter open --types note:text")).contains("--types has 'note'");
         assertThat(fails(2, "views alter open --claim org --no-claim")).contains("both set and remove");
         ok("views alter open --no-claim --members crews:depot --staff support,audit");
         assertThat(ok("views describe open"))
                 .contains("Members     crews:depot, in the group staff\n", "Staff       support, audit\n");
         assertThat(fails(1, "views alter open --members tickets")).contains("tickets is not a view");
-        ok("views alter open --no-members --no-staff --no-index");
-        assertThat(ok("views open --json")).contains("\"indexes\":[],\"claim\":null,\"group\":null");
+        ok("views alter open --no-members --no-staff");
+        assertThat(ok("views open --json")).contains("\"claim\":null,\"group\":null");
 
         assertThat(fails(1, "views alter open --add-columns noet")).contains("has no column noet", "--no-check");
         assertThat(fails(2, "views alter open --add-columns a.b")).contains("--add-columns has 'a.b'");
@@ -139,7 +139,6 @@ final class ViewCommandsIT {
             2 | --from tickets                                | --columns .*tenant_id
             2 | --columns id                                  | --from TOPIC
             2 | --from tickets --columns id --claim org       | --claim needs --by
-            2 | --from tickets --columns id --index status    | which is not in --columns
             2 | --from tickets --columns after.id             | one top-level field
             2 | --from tickets --columns id --by id --by note | only one --by
             2 | --from tickets --columns id --by id,note      | --columns must list note
@@ -272,10 +271,10 @@ final class ViewCommandsIT {
                 .contains("did you mean status?");
         assertThat(http("admin", "PATCH", "views/routed", "{'columns':['id','status']}"))
                 .startsWith("200");
-        assertThat(http("admin", "PATCH", "views/routed", "{'claim':null,'indexes':['id']}"))
+        assertThat(http("admin", "PATCH", "views/routed", "{'claim':null,'types':{'id':'bigint'}}"))
                 .startsWith("200");
         assertThat(http("admin", "GET", "views?search=rout", ""))
-                .contains("\"indexes\":[\"id\"],\"claim\":null", "\"total\":1");
+                .contains("\"types\":{\"id\":\"bigint\"},\"claim\":null", "\"total\":1");
         assertThat(http("admin", "DELETE", "views/tickets", "")).startsWith("404");
         assertThat(http("admin", "DELETE", "views/routed", "")).startsWith("200");
     }
@@ -291,7 +290,7 @@ final class ViewCommandsIT {
         assertThat(List.of(
                         http("mira", "GET", "views/theirs", ""),
                         http("mira", "GET", "views/missing", ""),
-                        http("mira", "PATCH", "views/theirs", "{'indexes':[]}"),
+                        http("mira", "PATCH", "views/theirs", "{'types':{}}"),
                         http("mira", "POST", "views/theirs/skip", "{'skip':'0:1'}"),
                         http("mira", "DELETE", "views/theirs", "")))
                 .allMatch(it -> it.startsWith("403"));

@@ -145,7 +145,6 @@ final class DeletedKeysIT {
     private void writeAndEraseARow() throws Exception {
         Map<String, String> view = new HashMap<>(viewOf("people"));
         view.put(ViewDefinition.COLUMNS, "id,name");
-        view.put(ViewDefinition.INDEXES, "name");
         view.put("max.compaction.lag.ms", "3000");
         create(
                 new NewTopic("people", 1, (short) NODES)

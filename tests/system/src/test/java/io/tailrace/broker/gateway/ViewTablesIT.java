@@ -60,17 +60,7 @@ final class ViewTablesIT {
 
     private static void createView(String name) {
         node.topic(name + "-source", 2);
-        node.topic(
-                name,
-                1,
-                "view.source",
-                name + "-source",
-                "view.by",
-                "tenant",
-                "view.columns",
-                "n,open",
-                "view.indexes",
-                "n");
+        node.topic(name, 1, "view.source", name + "-source", "view.by", "tenant", "view.columns", "n,open");
     }
 
     /** @param tenant null deletes the row */

@@ -289,7 +289,7 @@ class DerivingIT {
     void sourceTenantAndLogOfAViewCannotChange() throws Exception {
         create("fixed");
         node.topic("plain", 1);
-        set("fixed", ViewDefinition.INDEXES, "id");
+        set("fixed", ViewDefinition.TYPES, "id:numeric");
 
         assertThat(image(node, "fixed").partitions()).hasSize(1);
         assertThat(image(node, "fixed").configs()).containsEntry("max.compaction.lag.ms", "86400000");
@@ -297,7 +297,7 @@ class DerivingIT {
             assertThatThrownBy(() -> set("fixed", key, "other")).hasMessageContaining("Create another view");
         }
         assertThatThrownBy(() -> set("fixed", ViewDefinition.COLUMNS, "secret")).hasMessageContaining("view.columns");
-        assertThatThrownBy(() -> set("fixed", ViewDefinition.INDEXES, "secret"))
+        assertThatThrownBy(() -> set("fixed", ViewDefinition.TYPES, "secret:text"))
                 .hasMessageContaining("not in view.columns");
         assertThatThrownBy(() -> set("fixed", ViewDefinition.SKIP, "7")).hasMessageContaining("PARTITION:OFFSET");
         assertThatThrownBy(() -> set("fixed", "cleanup.policy", "compact,delete"))

@@ -94,8 +94,7 @@ final class ManyViewsIT {
         Map<String, String> definition = Map.of(
                 ViewDefinition.SOURCE, "source",
                 ViewDefinition.BY, "tenant",
-                ViewDefinition.COLUMNS, "id,status,rank",
-                ViewDefinition.INDEXES, "rank");
+                ViewDefinition.COLUMNS, "id,status,rank");
         create(IntStream.range(0, count)
                 .mapToObj(it -> new NewTopic("view" + it, 1, (short) cluster.size()).configs(definition))
                 .toList());

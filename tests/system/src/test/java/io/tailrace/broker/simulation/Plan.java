@@ -460,8 +460,6 @@ record Plan(
                         "tenant",
                         ViewDefinition.COLUMNS,
                         "tenant,value",
-                        ViewDefinition.INDEXES,
-                        "value",
                         "max.compaction.lag.ms",
                         "2000",
                         "delete.retention.ms",

@@ -5,6 +5,7 @@ import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ScheduleTopics;
 import io.tailrace.protocol.schedule.SchedulePause;
+import io.tailrace.protocol.view.ViewDefinition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -56,6 +57,7 @@ record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejecte
         for (DescribeConfigsResourceResult it : withCurrentNames(original)) {
             boolean isSet = it.configSource() == DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG.id();
             boolean isWanted = it.value() != null
+                    && !it.name().equals(ViewDefinition.RETIRED_INDEXES)
                     && (isSet || (INHERITED.contains(it.name()) && !it.value().equals(defaults.get(it.name()))));
             if (isWanted && isAccepted(it.name(), it.value())) {
                 settings.wanted.put(it.name(), Optional.of(it.value()));

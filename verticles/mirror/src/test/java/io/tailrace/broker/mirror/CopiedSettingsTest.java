@@ -39,6 +39,15 @@ final class CopiedSettingsTest {
     }
 
     @Test
+    void theRetiredConfigOfAViewIsNeitherCopiedNorReported() {
+        CopiedSettings settings = copy(
+                setting("view.columns", "id", ConfigSource.TOPIC_CONFIG),
+                setting("view.indexes", "id", ConfigSource.TOPIC_CONFIG));
+        assertThat(settings.wanted()).isEqualTo(Map.of("view.columns", Optional.of("id")));
+        assertThat(settings.rejected()).isEmpty();
+    }
+
+    @Test
     void aNewLimitOverridesTheOldOne() {
         CopiedSettings settings = copy(
                 setting(DIFFERENCE, "5000", ConfigSource.TOPIC_CONFIG),

@@ -37,8 +37,6 @@ record ViewRoutes(KafkaApis apis, TopicRoutes topics, TopicOperations operations
             ViewDefinition.COLUMNS,
             "types",
             ViewDefinition.TYPES,
-            "indexes",
-            ViewDefinition.INDEXES,
             "claim",
             ViewDefinition.CLAIM,
             "members",
@@ -55,7 +53,7 @@ record ViewRoutes(KafkaApis apis, TopicRoutes topics, TopicOperations operations
             .sorted()
             .toList();
     private static final List<String> ALTER_FIELDS =
-            List.of("columns", "check", "types", "indexes", "claim", "members", "group", "staff");
+            List.of("columns", "check", "types", "claim", "members", "group", "staff");
 
     Future<JsonObject> list(AdminCall call) {
         Page page = Page.of(call);
@@ -182,7 +180,7 @@ record ViewRoutes(KafkaApis apis, TopicRoutes topics, TopicOperations operations
                 settings.put(
                         key,
                         switch (field) {
-                            case "columns", "indexes", "staff" -> joined(call, field);
+                            case "columns", "staff" -> joined(call, field);
                             case "by" ->
                                 call.body().getValue(field) instanceof JsonArray
                                         ? joined(call, field)
