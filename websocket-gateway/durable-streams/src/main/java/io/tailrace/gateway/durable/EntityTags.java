@@ -60,8 +60,7 @@ record EntityTags(String prefix) {
         if (!tag.startsWith(prefix) || parts.length < 3 || !StreamOffset.isValid(parts[2])) {
             return NO_VERSION;
         }
-        // Only a leader that knows ids also knows the suffix.
-        return mindsClosure && !tag.replace(COMPRESSED, "").endsWith(CLOSED) && StreamOffset.hasId(parts[2])
+        return mindsClosure && !tag.replace(COMPRESSED, "").endsWith(CLOSED)
                 ? parts[2] + StreamRequest.WHILE_OPEN
                 : parts[2];
     }

@@ -27,7 +27,7 @@ record StreamOffset(long logOffset, long count, long streamId) {
         return FORMAT.matcher(text).matches();
     }
 
-    static boolean hasId(String valid) {
+    private static boolean hasId(String valid) {
         return valid.length() > ID_START;
     }
 

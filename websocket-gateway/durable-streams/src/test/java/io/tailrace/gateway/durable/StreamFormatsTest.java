@@ -125,9 +125,11 @@ final class StreamFormatsTest {
                         encoder.encode(reply, BodyPieces.of(reply, new byte[0])).toString());
                 assertThat(events.stream().map(Map.Entry::getKey).toList())
                         .isIn(List.of("control"), List.of("data", "control"));
-                assertThat(new JsonObject(events.getLast().getValue()).getString("streamNextOffset"))
-                        .isEqualTo(OFFSET);
                 received.append(events.size() == 2 ? events.getFirst().getValue() : "");
+                String partial = HexFormat.of()
+                        .formatHex(rest.array(), text(received.toString()).remaining(), rest.position());
+                assertThat(new JsonObject(events.getLast().getValue()).getString("streamNextOffset"))
+                        .isEqualTo(partial.isEmpty() ? OFFSET : OFFSET + "~" + partial);
             }
             assertThat(received.toString()).isEqualTo(sent.replace('\r', '\n'));
         }
