@@ -21,9 +21,9 @@ test('a key without a value fails, and reads nothing', async (t) => {
   assert.deepEqual(sent('sub', 'table', 'watch'), []);
 });
 
-test('only a node that knows the option "expiring" receives it', async (t) => {
-  for (const [features, expiring, sent] of [[['table', 'expiring'], true, true], [['table'], true, undefined], [['table', 'expiring'], undefined, false]]) {
-    const node = scripted(t, () => ({ features }));
+test('a table always tells the node whether its rows may expire', async (t) => {
+  for (const [expiring, sent] of [[true, true], [undefined, false]]) {
+    const node = scripted(t);
     node.client.table('t', { expiring }).next();
     assert.equal((await node.opening(1)).expiring, sent);
   }

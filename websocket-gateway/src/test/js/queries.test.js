@@ -126,26 +126,19 @@ test('alternatives are converted like any filter, and a blank search is left out
 });
 
 for (const options of [{ search: 'a' }, { countBy: 'a' }, { sum: 'a' }, { filter: { or: [{ json: { a: 1 } }] } }]) {
-  test(`${JSON.stringify(options)} fails on a node that is too old or too full`, async (t) => {
-    for (const [features, code, message] of [[['table'], 'unsupported', /needs a node of Tailrace 0.8.0/], [['table', 'paging'], 'limit', /^no$/]]) {
-      const node = scripted(t, () => ({ features }));
-      const first = node.client.table('t', options).next();
-      await node.opening(1);
-      node.say({ type: 'err', code, text: 'no' });
-      await assert.rejects(first, { code, message });
-    }
+  test(`${JSON.stringify(options)} fails on a node that is too full`, async (t) => {
+    const node = scripted(t, PAGING);
+    const first = node.client.table('t', options).next();
+    await node.opening(1);
+    node.say({ type: 'err', code: 'limit', text: 'no' });
+    await assert.rejects(first, { code: 'limit', message: /^no$/ });
   });
 }
 
-test('loadMore and query say that a node is too old', async (t) => {
-  const node = scripted(t, () => ({ features: ['queries', 'table'] }));
-  const table = node.client.table('t', { limit: 1 });
-  const more = table.loadMore();
-  assert.equal((await node.opening(1)).next, undefined);
-  node.say(rowsFrame({ a: 1 }, { reset: true, ranks: ['1'] }));
-  await assert.rejects(more, /loadMore\(\) needs a node of Tailrace 0.8.0/);
+test('query says that a proxy does not pass its route', async (t) => {
+  const node = scripted(t, PAGING);
   t.mock.method(globalThis, 'fetch', async () => new Response('Not Found', { status: 404 }));
-  await assert.rejects(node.client.query('t'), /query\(\) needs nodes of Tailrace 0.8.0/);
+  await assert.rejects(node.client.query('t'), /query\(\) needs a proxy that passes its route/);
 });
 
 const response = (values, fields) => Response.json({ rows: rowsFrame(values).rows, view: true, partial: false, warnings: [], next: null, ...fields });

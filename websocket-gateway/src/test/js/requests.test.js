@@ -59,10 +59,7 @@ test('a request whose answer could not be read is not sent', async (t) => {
   await denied.opening(1);
   denied.say({ type: 'err', code: 'not-authorized', text: 'no' });
   await assert.rejects(pending, { code: 'not-authorized', message: /right to write t/ });
-
-  const earlier = scripted(t, () => ({}));
-  await assert.rejects(earlier.client.request('t', 1), { code: 'unsupported' });
-  assert.deepEqual([denied.sent('pub'), earlier.sent('pub')], [[], []]);
+  assert.deepEqual(denied.sent('pub'), []);
 });
 
 test('a repeat looks again after a partial history, and is not sent if it has its answer', async (t) => {

@@ -233,7 +233,6 @@ export class Tailrace {
         else this.#readers.add(reader);
       },
       stop: (type) => this.#readers.remove({ type, id }),
-      has: (feature) => connection.features.includes(feature),
       send: (frame) => connection.isOpen && this.#readers.send(frame),
       ask: (frame) => this.#readers.ask({ ...frame, id, seq: this.#nextId++ }),
       request: (topic, route, body) => this.#http.request(topic, route, body),

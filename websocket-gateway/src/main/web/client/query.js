@@ -49,7 +49,7 @@ async function fetchPage(http, topic, body, signal) {
       http.request(topic, 'rows', body).then(resolve, reject);
     });
   } catch (failure) {
-    throw failure?.status === 404 ? new TailraceError('unsupported', false, `query() needs nodes of Tailrace 0.8.0 or later, and a proxy that passes its route: ${failure.message}`) : failure;
+    throw failure?.status === 404 ? new TailraceError('unsupported', false, `query() needs a proxy that passes its route: ${failure.message}`) : failure;
   } finally {
     signal?.removeEventListener('abort', onAbort);
   }

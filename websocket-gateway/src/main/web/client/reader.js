@@ -22,7 +22,6 @@ const MAX_REOPEN_MS = 5_000;
  * @property {() => number} renew takes a new id
  * @property {() => Link} another returns the link for a further reader
  * @property {import('./login.js').Login} login
- * @property {(feature: string) => boolean} has
  * @property {(frame: object) => void} send drops the frame without a connection
  * @property {(frame: object) => Promise<void>} ask
  * @property {(topic: string, route: string, body: object) => Promise<any>} request

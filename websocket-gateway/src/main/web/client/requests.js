@@ -100,7 +100,6 @@ export class Requests {
 
   #join(call) {
     const prefix = this.#connection.answerPrefix;
-    if (!prefix) return this.#reject(call, new TailraceError('unsupported', false, 'requests need nodes of release 0.8.0 or newer'));
     call.key = prefix + call.id;
     const name = prefix + call.topic;
     const line = call.isNew ? (this.#lines.get(name) ?? this.#open(call.topic, { keyPrefix: prefix + this.#name }, 'latest', name)) : this.#open(call.topic, { key: call.key }, { last: 1 });

@@ -2,7 +2,6 @@
 // The newest record of each key of a topic: a snapshot, and then its changes.
 
 import { CreditWindow } from './credit.js';
-import { TailraceError } from './errors.js';
 import { filterToSend, testsContent } from './filter.js';
 import { LogTable } from './log-table.js';
 import { checkFrame } from './options.js';
@@ -25,8 +24,6 @@ const ANONYMOUS = 'User:ANONYMOUS';
 
 /** What frames say about all matching rows. A frame has only what has changed. */
 const SUMMARY = ['total', 'counts', 'sums', 'next'];
-
-const NEEDS_PAGING = 'needs a node of Tailrace 0.8.0 or later';
 
 export class Table extends Reader {
   /** @type {{ code: string, text: string }[]} */
@@ -119,9 +116,8 @@ export class Table extends Reader {
     return this.#summary.sums;
   }
 
-  /** A node without cursors does not say whether rows follow a full window. */
   get hasMore() {
-    return this.#next === undefined ? this.size > 0 && this.size === this.#options.limit : this.#next !== null;
+    return Boolean(this.#next);
   }
 
   get loadingMore() {
@@ -140,13 +136,13 @@ export class Table extends Reader {
   /** True if the page could build the table from a subscription. That has no order, and does not report a row that stops matching. */
   get #isPlain() {
     const { filter, orderBy, limit, total } = this.#options;
-    return orderBy === undefined && limit === undefined && !total && !testsContent(filter) && !this.#asPage && !this.#pagingOption;
+    return orderBy === undefined && limit === undefined && !total && !testsContent(filter) && !this.#asPage && !this.#hasQueryOptions;
   }
 
-  /** The name of an option that needs the feature "paging", if the table has one. */
-  get #pagingOption() {
+  /** True if the table has a search, an aggregate, or a filter with "or" or "and". */
+  get #hasQueryOptions() {
     const { filter, countBy, sum } = this.#options;
-    return Object.entries({ ...searchOf(this.#options), countBy, sum, or: filter?.or, and: filter?.and }).find(([, it]) => it !== undefined)?.[0];
+    return Object.values({ ...searchOf(this.#options), countBy, sum, or: filter?.or, and: filter?.and }).some((it) => it !== undefined);
   }
 
   /** Returns the row of a key, which has any form that `publish` takes, or is a decoded key. */
@@ -174,7 +170,6 @@ export class Table extends Reader {
     const pages = (this.#pages ??= new Pages(open, () => this.#onPagesChange()));
     pages.error = undefined;
     try {
-      if (!this.#next) throw new TailraceError('unsupported', false, `loadMore() ${NEEDS_PAGING}`);
       if (!Number.isInteger(limit) || limit < 1) throw new RangeError('loadMore() takes a number of rows: a whole number above 0');
       await pages.add(limit, () => this.#next);
     } catch (failure) {
@@ -230,7 +225,7 @@ export class Table extends Reader {
 
   #query() {
     const { filter, partitions, decode, orderBy, limit, total, countBy, sum } = this.#options;
-    const further = this.#pagingOption ? [searchOf(this.#options), countBy, sum] : [];
+    const further = this.#hasQueryOptions ? [searchOf(this.#options), countBy, sum] : [];
     return JSON.stringify([this.#topic, filter, partitions, decode, orderBy, limit, total, ...further]);
   }
 
@@ -358,8 +353,7 @@ export class Table extends Reader {
     if (this.isDone) return;
     if (error.code === 'not-authorized' && this.#hasRestored) this.discard();
     this.#state = 'failed';
-    const isTooOld = error.code === 'unsupported' && this.isStarted && this.#pagingOption && this.#link.connection.isOpen && !this.#link.has('paging');
-    super.fail(isTooOld ? new TailraceError('unsupported', false, `"${this.#pagingOption}" ${NEEDS_PAGING}: ${error.message}`) : error);
+    super.fail(error);
   }
 
   end() {
@@ -404,9 +398,9 @@ export class Table extends Reader {
     this.#log = this.#sizeWarning ? new LogTable() : undefined;
     const { orderBy, limit, total, countBy, sum, expiring = false } = this.#options;
     // A node that has refused the table for its size has already checked the retention.
-    if (this.#link.has('expiring') && !this.#sizeWarning) frame.expiring = expiring;
+    if (!this.#sizeWarning) frame.expiring = expiring;
     if (this.#log) return { ...frame, from: 'earliest', mode: this.#options.everyMs ? 'sample' : 'latest-per-key' };
-    if (limit > 0 && this.#link.has('paging')) frame.next = true;
+    if (limit > 0) frame.next = true;
     const { after, until } = this.#asPage ?? {};
     return { ...frame, type: 'table', token: this.#token, orderBy, limit, total, countBy, sum, ...searchOf(this.#options), after, until, tokenSuffix: true };
   }
