@@ -202,6 +202,9 @@ final class MovedStoresIT {
     private static void reassignWhileTheStoreIsBlocked(
             ClusterProcesses cluster, Admin admin, String topic, String storeKind, ThrowingRunnable use)
             throws Throwable {
+        String witness = "witness-of-" + topic;
+        StockClients.createTopics(
+                admin, new NewTopic(witness, Map.of(0, List.of(1))).configs(Map.of("schedule.target", "orders")));
         Path stores = Files.createDirectories(cluster.data(2).resolve("stores"));
         Path obstacle = Files.createFile(stores.resolve(
                 storeKind + "." + ClusterProcesses.describe(admin, topic).topicId() + ".0"));
@@ -216,7 +219,9 @@ final class MovedStoresIT {
                     .contains(2);
         });
 
-        // The move of a topic without stores would end as soon as the new replica is in sync.
+        // This move ends only when the controller has acted on a later report of node 2, which covers both stores.
+        reassign(admin, witness, 2);
+        Eventually.until(() -> leads(admin, witness, 2));
         assertThat(leads(admin, topic, 1))
                 .as("node 1 leads %s while node 2 has no store", topic)
                 .isTrue();
