@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param maker the user that created the token and is responsible for it
  * @param user the user whose ACLs apply
  * @param name the application's end user, who has no account in the cluster; empty for none
- * @param issuedMs when it was created
+ * @param issuedMs when it was created; 0 if the token does not say
  * @param untilMs the expiry time
  * @param grants at least one
  * @param data a JSON object that other subscribers see in presence lists
@@ -189,7 +189,7 @@ public record Token(
                 said.getString("by"),
                 said.getString("user"),
                 "",
-                said.getLong("at"),
+                said.getLong("at", 0L),
                 said.getLong("until"),
                 Grant.ofEach(
                         texts(said, limited ? TOPICS_OF_KEYS : hasGroups ? TOPICS_OF_GROUPS : TOPICS),
@@ -199,7 +199,7 @@ public record Token(
                         hasGroups ? texts(said, "groups") : List.of()),
                 said.getJsonObject("data", new JsonObject()).encode(),
                 0,
-                said.getLong(KNOWN_REVOCATION),
+                said.getLong(KNOWN_REVOCATION, UNKNOWN),
                 Stamp.parse(said.getValue(Stamp.FIELD)),
                 said.getString("account", ""));
     }
