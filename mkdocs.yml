@@ -160,6 +160,7 @@ nav:
   - Releases:
       - Changelog: changelog.md
       - Upgrade notes:
+          - upgrade-notes/0.9.0.md
           - upgrade-notes/0.8.0.md
           - upgrade-notes/earlier-releases.md
   - Internals:
