@@ -8,7 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -24,6 +26,9 @@ final class ForeignTools {
 
     /** Enough for a first build with an empty cache. */
     private static final long TIMEOUT_S = 300;
+
+    /** Several classes run at a time, and a second installation would replace the files of running programs. */
+    private static final Set<String> INSTALLED = new HashSet<>();
 
     private ForeignTools() {}
 
@@ -46,13 +51,16 @@ final class ForeignTools {
     }
 
     /** Installs kafkajs and puts scripts of ours beside it. */
-    static void installKafkajs(Path dir, String... scripts) throws Exception {
+    static synchronized void installKafkajs(Path dir, String... scripts) throws Exception {
         Files.createDirectories(KAFKAJS);
         for (String script : scripts) {
             Files.copy(
                     Path.of("src", "test", "resources", "foreign-clients", script),
                     KAFKAJS.resolve(script),
                     StandardCopyOption.REPLACE_EXISTING);
+        }
+        if (INSTALLED.contains("kafkajs")) {
+            return;
         }
         Files.writeString(KAFKAJS.resolve("package.json"), "{\"private\": true}");
         run(
@@ -68,10 +76,14 @@ final class ForeignTools {
                 "lz4js@0.2.0",
                 "zstd-codec@0.1.5",
                 "ws@8.18.0");
+        INSTALLED.add("kafkajs");
     }
 
     /** Installs librdkafka as its makers give it to Python, and puts programs of ours beside it. */
-    static void installLibrdkafka(Path dir) throws Exception {
+    static synchronized void installLibrdkafka(Path dir) throws Exception {
+        if (INSTALLED.contains("librdkafka")) {
+            return;
+        }
         Files.createDirectories(KAFKAJS);
         if (!Files.exists(PYTHON)) {
             run(dir, KAFKAJS, "python3", "-m", "venv", "python");
@@ -83,10 +95,14 @@ final class ForeignTools {
                     KAFKAJS.resolve(program),
                     StandardCopyOption.REPLACE_EXISTING);
         }
+        INSTALLED.add("librdkafka");
     }
 
     /** Builds the programs in Go of the test resources, with the clients that their go.sum names. */
-    static void buildGo(Path dir) throws Exception {
+    static synchronized void buildGo(Path dir) throws Exception {
+        if (INSTALLED.contains("go")) {
+            return;
+        }
         Path sources = Path.of("src", "test", "resources", "foreign-clients", "go");
         try (Stream<Path> files = Files.walk(sources)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -99,6 +115,7 @@ final class ForeignTools {
                 List.of("sarama", "franz", "sarama-writer", "franz-writer", "franz-login", "idempotent")) {
             run(dir, GO, "go", "build", "-o", program + ".bin", "./" + program);
         }
+        INSTALLED.add("go");
     }
 
     /** Runs a program that must succeed, and returns its output. Its output is kept in {@code dir} meanwhile. */
