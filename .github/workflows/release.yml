@@ -26,8 +26,13 @@ env:
   SIGNING_KEY_ID: ${{ vars.SIGNING_KEY_ID }}
   PROJECT_URL: ${{ github.server_url }}/${{ github.repository }}
 jobs:
+  all-tests:
+    uses: ./.github/workflows/gate.yml
+    with:
+      options: --all
   # The build runs other people's plug-ins, so it gets no secret.
   build:
+    needs: all-tests
     runs-on: ubuntu-latest
     timeout-minutes: 60
     outputs:

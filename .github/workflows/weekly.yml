@@ -7,6 +7,10 @@ on:
 permissions:
   contents: read
 jobs:
+  all-tests:
+    uses: ./.github/workflows/gate.yml
+    with:
+      options: --all
   check:
     name: ${{ matrix.name }}
     runs-on: ubuntu-latest

@@ -56,7 +56,15 @@ public final class TestOptions {
     }
 
     public static boolean hasEarlier() {
-        return !earlier().isEmpty();
+        return !upgradedJar().isEmpty();
+    }
+
+    /**
+     * Returns the jar for a test that needs the earlier release. {@code .ci/run} names it in a property of its own, so
+     * that the tests with an optional {@link #earlier} release still run without one.
+     */
+    public static String upgradedJar() {
+        return System.getProperty("tailrace.earlier", System.getProperty("tailrace.last.release", ""));
     }
 
     /** Returns the path of the earlier release's jar, or an empty string. */

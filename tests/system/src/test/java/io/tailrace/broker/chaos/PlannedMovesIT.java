@@ -108,7 +108,7 @@ class PlannedMovesIT {
     void anUpgradeAndADowngradeCostNoRecord() throws Exception {
         List<String> earlier = new ArrayList<>(List.of(Command.jdkTool("java")));
         earlier.addAll(NodeJvm.SMALL);
-        earlier.addAll(List.of("-jar", TestOptions.earlier()));
+        earlier.addAll(List.of("-jar", TestOptions.upgradedJar()));
         try (RollingLoad load = begin(earlier)) {
             roll(NodeJvm.tailrace(NodeJvm.SMALL), load);
             roll(earlier, load);

@@ -214,6 +214,7 @@ final class SourceRulesTest {
                 "bench/src/main/",
                 "bench/drivers/src/main/",
                 "examples/java/src/main/",
+                "tests/support/src/main/java/io/tailrace/support/gate/GateCommand",
                 "verticles/src/main/java/io/tailrace/broker/Main",
                 "verticles/src/main/java/io/tailrace/broker/command/",
                 "verticles/kafka-tools/src/main/");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.conventions.Sources.Source;
 import io.tailrace.support.Command;
 import io.tailrace.support.Golden;
+import io.tailrace.support.gate.ClassTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,6 +65,9 @@ final class WeeklyChecksTest {
 
         assertThat(matches(WORKFLOW, "\\.ci/weekly ([a-z-]+)")).hasSameElementsAs(checks);
         assertThat(matches(Golden.REPOSITORY.resolve(".ci/skips.txt"), "(?m)^\\w.*: ([a-z-]+)$"))
+                .isNotEmpty()
+                .isSubsetOf(checks);
+        assertThat(matches(Golden.REPOSITORY.resolve(ClassTable.FILE), "(?m)^\\w.* (?!always$)([a-z-]+)$"))
                 .isNotEmpty()
                 .isSubsetOf(checks);
     }

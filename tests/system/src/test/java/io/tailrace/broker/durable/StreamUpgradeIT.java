@@ -42,7 +42,7 @@ final class StreamUpgradeIT {
     void bothReleasesServeTheStreamsAndOffsetsOfBoth(@TempDir Path dir) throws Exception {
         List<String> earlier = new ArrayList<>(List.of(Command.jdkTool("java")));
         earlier.addAll(NodeJvm.SMALL);
-        earlier.addAll(List.of("-jar", TestOptions.earlier()));
+        earlier.addAll(List.of("-jar", TestOptions.upgradedJar()));
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 3);
                 Admin admin = cluster.admin()) {
             for (int node = 1; node <= 3; node++) {

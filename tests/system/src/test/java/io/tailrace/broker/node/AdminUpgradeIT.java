@@ -43,7 +43,7 @@ final class AdminUpgradeIT {
 
     @Test
     void eachNodeReportsOnTheOther(@TempDir Path dir) throws Exception {
-        List<String> earlier = EarlierRelease.command(TestOptions.earlier(), dir);
+        List<String> earlier = EarlierRelease.command(TestOptions.upgradedJar(), dir);
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 2);
                 BrokerFixture source = BrokerFixture.start(dir.resolve("source"));
                 Admin admin = cluster.admin()) {

@@ -45,7 +45,7 @@ final class OutboxUpgradeIT {
     void eachRejectedRecordHasOneLetter(@TempDir Path dir) throws Exception {
         List<String> earlier = new ArrayList<>(List.of(Command.jdkTool("java")));
         earlier.addAll(NodeJvm.SMALL);
-        earlier.addAll(List.of("-jar", TestOptions.earlier()));
+        earlier.addAll(List.of("-jar", TestOptions.upgradedJar()));
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 3);
                 Admin admin = cluster.admin()) {
             cluster.start(1, SETTINGS);
