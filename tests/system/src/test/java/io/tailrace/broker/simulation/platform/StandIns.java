@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -211,6 +212,21 @@ public final class StandIns {
     @Replaces(ConcurrentHashMap.class)
     public static <E> Set<E> newKeySet() {
         return new CopyOnWriteArraySet<>();
+    }
+
+    @Replaces(ConcurrentHashMap.class)
+    public static <E> Set<E> newKeySet(int unusedCapacity) {
+        return newKeySet();
+    }
+
+    @Replaces(HashMap.class)
+    public static <K, V> HashMap<K, V> newHashMap(int size) {
+        return LinkedHashMap.newLinkedHashMap(size);
+    }
+
+    @Replaces(Collectors.class)
+    public static <E> Collector<E, ?, Set<E>> toUnmodifiableSet() {
+        return Collectors.collectingAndThen(StandIns.<E>toSet(), Collections::unmodifiableSet);
     }
 
     @Replaces(Collectors.class)
