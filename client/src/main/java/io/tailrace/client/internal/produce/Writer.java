@@ -249,11 +249,16 @@ public final class Writer implements Lifecycle.Part {
         Outgoing.Receipt receipt = record.takeReceipt();
         if (receipt != null) {
             release(record.sizeBytes);
-            // A transaction stops its writer with the failure of the application's work.
-            receipt.failed(
-                    stopped == null
-                            ? ClientTrouble.classify(forSender(record.topic, cause))
-                            : forSender(record.topic, cause));
+            try {
+                // A transaction stops its writer with the failure of the application's work.
+                receipt.failed(
+                        stopped == null
+                                ? ClientTrouble.classify(forSender(record.topic, cause))
+                                : forSender(record.topic, cause));
+            } finally {
+                // A commit begins when the writer is idle, so its transaction must know of the failure by then.
+                checkIdle();
+            }
         }
     }
 
@@ -273,7 +278,6 @@ public final class Writer implements Lifecycle.Part {
 
     private void release(int bytes) {
         pendingBytes -= bytes;
-        checkIdle();
         if (!waitingForRoom.isEmpty() && !isRoomNotificationScheduled) {
             isRoomNotificationScheduled = true;
             vertx.runOnContext(go -> {
@@ -587,6 +591,7 @@ public final class Writer implements Lifecycle.Part {
             Outgoing.Receipt receipt = record.takeReceipt();
             if (receipt != null) {
                 release(record.sizeBytes);
+                checkIdle();
                 receipt.released(record.sizeBytes);
                 receipt.written(new RecordMetadata(
                         partition,

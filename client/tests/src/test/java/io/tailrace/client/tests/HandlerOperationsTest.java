@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.serialization.LongDeserializer;
@@ -280,6 +281,24 @@ class HandlerOperationsTest extends InMemoryFixture {
                 .hasMessageContaining("not 9");
         producer.inBlockingTransaction(tx -> tx.send(bill("kept")));
         assertThat(read("bills", 1).getFirst().value()).isEqualTo("kept");
+    }
+
+    /** Nobody awaits the last send, so it fails while the commit waits for the writer. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTransactionAbortsWhenItsLastSendFailsDuringTheCommit(boolean isRejectedByBroker) {
+        assertThatThrownBy(() -> producer.inBlockingTransaction(tx -> {
+                    await(tx.send(bill("debit")));
+                    if (isRejectedByBroker) {
+                        broker.rejectNextWrite("bills", new InvalidRecordException("no credit"));
+                        tx.send(bill("credit"));
+                    } else {
+                        tx.send(new ProducerRecord<>("bills", 9, "k", "credit"));
+                    }
+                }))
+                .hasStackTraceContaining(isRejectedByBroker ? "InvalidRecordException" : "not 9");
+        producer.inBlockingTransaction(tx -> tx.send(bill("marker")));
+        assertThat(values("bills")).containsExactly("marker");
     }
 
     @Test
