@@ -17,6 +17,7 @@ import io.tailrace.broker.command.PortSetups.Protection;
 import io.tailrace.broker.command.PortSetups.Result;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.gateway.PollingClient;
+import io.tailrace.broker.gateway.RawSocket;
 import io.tailrace.broker.gateway.Socket;
 import io.tailrace.broker.gateway.TokenIssuer;
 import io.tailrace.broker.gateway.TokenRulesIT;
@@ -244,11 +245,15 @@ final class PortsIT {
     }
 
     private static void checkWebSockets(String base, Result result) throws Exception {
-        try (Socket page = Socket.open(Http.CLIENT, URI.create(base + "/v1/socket"), "tailrace.v1.json")) {
-            if (result == Result.CLOSED) {
-                assertThat(page.next().getString("text")).contains(SETTING);
-                assertThat(page.closed().get()).isEqualTo(4403);
-            } else {
+        URI address = URI.create(base + "/v1/socket");
+        if (result == Result.CLOSED) {
+            // These frames follow the handshake at once. Without a client library, a missing one is the node's fault.
+            try (RawSocket page = new RawSocket(address.getPort(), "Sec-WebSocket-Protocol: tailrace.v1.json")) {
+                assertThat(page.message().json().getString("text")).contains(SETTING);
+                assertThat(page.closeStatus()).isEqualTo(4403);
+            }
+        } else {
+            try (Socket page = Socket.open(Http.CLIENT, address, "tailrace.v1.json")) {
                 page.send("{\"type\":\"hello\"}");
                 assertThat(page.next().getString("type"))
                         .isEqualTo(result == Result.ASKED_TO_LOG_IN ? "err" : "welcome");

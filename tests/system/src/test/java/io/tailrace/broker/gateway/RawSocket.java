@@ -16,7 +16,7 @@ import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 
 /** A WebSocket frame by frame, reserved bits and all (RFC 6455, RFC 7692), with nothing of the gateway in it. */
-final class RawSocket implements AutoCloseable {
+public final class RawSocket implements AutoCloseable {
 
     static final int FINAL = 0x80;
     static final int RSV1 = 0x40;
@@ -39,7 +39,7 @@ final class RawSocket implements AutoCloseable {
     record Frame(int first, byte[] payload) {}
 
     /** @param frames the first bytes of all its frames */
-    record Message(List<Integer> frames, byte[] payload) {
+    public record Message(List<Integer> frames, byte[] payload) {
 
         boolean isPacked() {
             return (frames.get(0) & RSV1) != 0;
@@ -49,13 +49,13 @@ final class RawSocket implements AutoCloseable {
             return isPacked() ? unpacked(payload) : payload;
         }
 
-        JsonObject json() {
+        public JsonObject json() {
             return new JsonObject(new String(content(), StandardCharsets.UTF_8));
         }
     }
 
     /** @param headers lines of the request, besides those that must be */
-    RawSocket(int port, String... headers) throws IOException {
+    public RawSocket(int port, String... headers) throws IOException {
         this(new Socket(InetAddress.getLoopbackAddress(), port), headers);
     }
 
@@ -120,7 +120,7 @@ final class RawSocket implements AutoCloseable {
     }
 
     /** Returns the next message, and skips control frames between its fragments. */
-    Message message() throws IOException {
+    public Message message() throws IOException {
         List<Integer> frames = new ArrayList<>();
         ByteArrayOutputStream payload = new ByteArrayOutputStream();
         while (true) {
@@ -139,7 +139,7 @@ final class RawSocket implements AutoCloseable {
     }
 
     /** The status that the server closes with. */
-    int closeStatus() throws IOException {
+    public int closeStatus() throws IOException {
         Frame frame = frame();
         while ((frame.first & OPCODE) != CLOSE) {
             frame = frame();
