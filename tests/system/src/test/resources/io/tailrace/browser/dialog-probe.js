@@ -89,7 +89,7 @@ probe.fill = () => {
       transfer.items.add(new File(['key,value\na,1\n'], 'rows.csv'));
       input.files = transfer.files;
       input.dispatchEvent(new Event('change', { bubbles: true }));
-    } else if (input.inputMode === 'numeric' || (input.value === '' && (input.required || input.name === 'indexes' || input.inputMode === 'decimal' || input.placeholder === 'any'))) {
+    } else if (input.inputMode === 'numeric' || (input.value === '' && (input.required || input.name === 'group' || input.inputMode === 'decimal' || input.placeholder === 'any'))) {
       input.value = input.inputMode ? '99' : 'id';
       input.dispatchEvent(new Event('input', { bubbles: true }));
     }
